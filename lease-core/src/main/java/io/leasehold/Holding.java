@@ -102,6 +102,11 @@ final class Holding {
         context.counters().surrendered(reason);
     }
 
+    /** Runs something after the end of the term has been logged. */
+    void afterReport(Runnable action) {
+        CompletableFuture<Void> unused = drain.thenRun(action);
+    }
+
     private void log(SurrenderReason reason) {
         if (reason != SurrenderReason.EXPIRED && reason != SurrenderReason.UNCONFIRMED) {
             context.log().info("Lease {}: epoch {} ends: {}", lease.name(), lease.epoch(), reason.text());
@@ -311,7 +316,10 @@ final class Holding {
         }
         warned = true;
         LOG.warn(
-                "Lease {}: epoch {}: {}. This instance steps down within {} unless a renewal succeeds. {}",
+                "Lease {}: epoch {}: {}. "
+                        + (lease.isSurrendering()
+                                ? "The term is already ending; its work has {} left to stop. {}"
+                                : "This instance steps down within {} unless a renewal succeeds. {}"),
                 lease.name(),
                 lease.epoch(),
                 what,

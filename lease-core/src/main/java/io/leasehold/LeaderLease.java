@@ -135,9 +135,9 @@ public final class LeaderLease implements AutoCloseable {
                 log,
                 crashDetectors);
         LeaseRunner next = new LeaseRunner(context, threads);
+        log.info("Lease {}: {} joined the leader election at {}", settings.name(), holder, leaseStore.location());
         LeaseRunner before = runner;
         runner = next;
-        log.info("Lease {}: {} joined the leader election at {}", settings.name(), holder, leaseStore.location());
         try {
             next.start();
         } catch (RuntimeException | Error e) {
@@ -171,7 +171,10 @@ public final class LeaderLease implements AutoCloseable {
             throw new IllegalArgumentException("A rest of " + time + " isn't possible. Choose from 0 to 365 days");
         }
         memory.rest(clock, time);
-        if (!time.isZero()) {
+        if (time.isZero()) {
+            log.info("Lease {}: this instance may lead again", settings.name());
+        } else {
+            log.info("Lease {}: this instance rests, and won't lead for {}", settings.name(), time);
             stepDown();
         }
     }

@@ -245,6 +245,10 @@ final class LeaseElection {
         return new TermState(lease, session, writer, context.transactions(), context.counters());
     }
 
+    private boolean leaderIsKnown() {
+        return context.memory().isReachable() && !standby.leaderIsGone();
+    }
+
     private void fenced(Lease lease, StateFenceException fence) {
         if (fence.isForeignChange()) {
             lease.drain(SurrenderReason.STATE_CHANGED);
@@ -263,15 +267,13 @@ final class LeaseElection {
     }
 
     private void backToStandby(boolean rest) {
-        long epoch = held().lease().epoch();
-        lastSeen = held().record();
+        Holding ended = held();
+        lastSeen = ended.record();
         standby.reset(rest);
         holding = null;
-        context.log()
-                .info(
-                        closing ? "Lease {}: left the election after epoch {}" : "Lease {}: on standby after epoch {}",
-                        name,
-                        epoch);
+        String place = closing ? "left the election" : "on standby";
+        ended.afterReport(() -> context.log()
+                .info("Lease {}: {} after epoch {}", name, place, ended.lease().epoch()));
     }
 
     LeaseStatus status() {
@@ -284,7 +286,7 @@ final class LeaseElection {
                 phase(),
                 context.holder(),
                 lease != null ? lease.epoch() : context.memory().highestEpoch(),
-                record == null || record.released() ? null : record.holder(),
+                record == null || record.released() || (now == null && !leaderIsKnown()) ? null : record.holder(),
                 lease != null ? lease.remaining() : Duration.ZERO,
                 context.resting(),
                 confirmed == null ? null : Instant.ofEpochMilli(confirmed.wallMs()),

@@ -111,6 +111,13 @@ final class LeaseMemory {
         }
     }
 
+    /** A leader that renews a lower epoch than that of the known state has begun anew after a loss: its state counts now. */
+    synchronized void sawRenewal(LeaseRecord renewed) {
+        if (renewed.epoch() < newestState.epoch()) {
+            newestState = renewed.state();
+        }
+    }
+
     /** Epochs rise by one: one that is far ahead of all that is known was written by something else. */
     synchronized void requirePlausible(LeaseSnapshot found, String location) throws LeaseStoreException {
         if (found.isStrayAfter(highestEpoch)) {

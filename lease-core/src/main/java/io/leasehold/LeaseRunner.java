@@ -72,7 +72,8 @@ final class LeaseRunner {
                 Thread.currentThread().interrupt();
                 return false;
             }
-            if (leftNs == 0) {
+            // A claim that was under way may have been won meanwhile, and is to be released.
+            if (leftNs == 0 && (lease != null || election.lease() == null)) {
                 return false;
             }
         }

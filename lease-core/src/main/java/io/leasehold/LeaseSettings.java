@@ -64,15 +64,16 @@ public record LeaseSettings(
         requireDuration("drain-timeout", drainTimeout, Duration.ZERO);
         requireDuration("retry-delay", retryDelay, SHORTEST);
         requireDuration("max-clock-skew", maxClockSkew, Duration.ZERO);
-        Duration untilDrainPoint = ttl.minus(margin(ttl)).minus(drainTimeout);
-        if (untilDrainPoint.compareTo(renewInterval.multipliedBy(2)) < 0) {
+        Duration renewals = renewInterval.multipliedBy(2);
+        Duration needed = renewals.plus(drainTimeout);
+        if (ttl.minus(margin(ttl)).compareTo(needed) < 0) {
+            boolean renewsRarely = renewals.compareTo(drainTimeout) > 0;
             throw LeaseConfigurationException.ofSetting(
-                    "renew-interval",
-                    renewInterval.toString(),
-                    "two renew intervals do not fit between a claim and the drain point, " + untilDrainPoint
-                            + " later (ttl " + ttl + " less the margin " + margin(ttl) + " and the drain timeout "
-                            + drainTimeout + ")",
-                    "Shorten the renew interval or the drain timeout, or lengthen the ttl.");
+                    renewsRarely ? "renew-interval" : "drain-timeout",
+                    (renewsRarely ? renewInterval : drainTimeout).toString(),
+                    "two renew intervals and the drain timeout take " + needed + ", but the ttl of " + ttl
+                            + " has room for only " + ttl.minus(margin(ttl)),
+                    "Shorten it, or lengthen the ttl.");
         }
         if (retryDelay.compareTo(renewInterval) > 0) {
             throw LeaseConfigurationException.ofSetting(

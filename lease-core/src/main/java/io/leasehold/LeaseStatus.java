@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param phase what this process does
  * @param holder this process in the lease: its own holder id
  * @param epoch the epoch of its own term while it holds, else the highest it has seen; 0 for none
- * @param currentHolder who leads, as last seen; null where the lease was released, or couldn't be read
+ * @param currentHolder who leads, as last seen; null if no leader is known: the lease was released or has run out, its holder's
+ *     process has ended, or the last look failed
  * @param remaining how long the term lasts if nothing more is confirmed; zero on a standby
  * @param resting how long this process doesn't lead, because it was told to {@linkplain LeaderLease#rest rest}; zero when it
  *     takes part in the election, and before the start

@@ -105,6 +105,8 @@ final class LeaseThreads {
     /** Ticks whatever is due, and rests until something is; returns whether the timer is still needed. */
     private boolean tickAll() {
         resting = false;
+        // An interrupt would end every pause at once.
+        boolean unused = Thread.interrupted();
         long inNs = LONGEST_REST_NS;
         boolean over = false;
         List<LeaseRunner> all = runners;

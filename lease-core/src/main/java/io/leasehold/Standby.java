@@ -52,6 +52,9 @@ final class Standby {
     private @Nullable Moment restingSince;
     private volatile @Nullable String headFailure;
 
+    /** Whether the lease that was seen last has run out, or its holder's process has ended. */
+    private volatile boolean leaderIsGone;
+
     Standby(LeaseContext context, CrashWatch crashes, StateOpening.Leading leading) {
         this.context = context;
         this.crashes = crashes;
@@ -82,6 +85,7 @@ final class Standby {
         rememberState(found);
         boolean atOnce = isFree(found) || crashes.hasEnded(found) || (firstLook && expiredLongAgo(found, asked));
         long dueInNs = dueInNs(found, asked, false);
+        leaderIsGone = atOnce || dueInNs <= 0;
         if (context.memory().letsOthersGoFirst()) {
             if (atOnce && leftToOthersAtNs == null) {
                 leftToOthersAtNs = asked.monotonicNs();
@@ -108,15 +112,21 @@ final class Standby {
         if (doubtDueInNs > 0) {
             return nextLookNs(doubtDueInNs);
         }
-        return claim(found, floor, newestState(head));
+        return claim(found, floor, newestState(found, head));
     }
 
-    /** The state that a term would begin with, where it is no older than the one that the lease names. */
-    private StateVersion newestState(StateHead head) {
+    /**
+     * The state that a term would begin with, where it is no older than the one that the lease names. If both are gone, they
+     * look like new ones, except to a process that saw them before.
+     */
+    private StateVersion newestState(LeaseSnapshot found, StateHead head) {
         StateVersion named = context.memory().newestState();
         StateStore states = context.stateStore();
         if (states == null) {
             return named;
+        }
+        if (found.epoch() == 0 && head.equals(StateHead.NONE)) {
+            return StateVersion.NONE;
         }
         if (head.newest().compareTo(named) < 0) {
             headFailure = "The state at " + states.location() + " was lost, or is an old one: it "
@@ -148,6 +158,11 @@ final class Standby {
         return seen;
     }
 
+    /** Whether nobody leads by what was seen last. */
+    boolean leaderIsGone() {
+        return leaderIsGone;
+    }
+
     /** Why the state cannot be read or opened at present. */
     @Nullable
     String stateFailure() {
@@ -162,10 +177,15 @@ final class Standby {
             sawChange = seen != null;
             leftToOthersAtNs = null;
         }
+        LeaseRecord before = seen == null ? null : seen.record();
+        LeaseRecord record = found.record();
         seen = found;
         crashes.watch(found, seenAtNs);
         highestKnown = Math.max(highestKnown, found.epoch());
         context.memory().saw(found);
+        if (before != null && record != null && record.sameClaim(before) && record.sequence() > before.sequence()) {
+            context.memory().sawRenewal(record);
+        }
         if (othersLead(found)) {
             tellWhoLeads(found);
             opening.forgetFailure();
@@ -194,9 +214,12 @@ final class Standby {
         }
     }
 
-    /** Whoever leads has opened the state: from now on this process knows an emptied or unmounted one, and refuses it. */
+    /**
+     * Whoever leads has opened the state: from now on this process knows an emptied or unmounted one, and refuses it. A
+     * state that could not be read is read again, because this process counts as no standby until that succeeds.
+     */
     private void rememberState(LeaseSnapshot found) {
-        if (!knowsState && context.stateStore() != null && othersLead(found)) {
+        if ((!knowsState || headFailure != null) && context.stateStore() != null && othersLead(found)) {
             StateHead unused = headIfReadable();
         }
     }
@@ -317,10 +340,16 @@ final class Standby {
                         crashes.hasEnded(found) ? "process ended" : "went silent",
                         new Term(context.holder(), highest + 1, now, null, ""),
                         context.settings().application()));
-        context.memory().sawEpoch(record.epoch());
         Observed observation = context.observers().begin(Operation.ACQUIRE, name, context.holder(), record.epoch());
         if (!write(found, record, observation)) {
             return context.retryNs();
+        }
+        if (state.compareTo(context.memory().newestState()) < 0) {
+            LOG.error(
+                    "Lease {}: the lease at {} and its state were both lost. Epoch {} begins without checkpoints",
+                    name,
+                    context.store().location(),
+                    record.epoch());
         }
         opening.begin(new StateOpening.Claim(record, found, begun, predecessorSeenAtNs(found)), observation);
         return opening.step();
@@ -331,6 +360,7 @@ final class Standby {
         WriteOutcome outcome;
         try {
             outcome = context.store().replace(found, record);
+            context.memory().sawEpoch(record.epoch());
         } catch (LeaseStoreException | RuntimeException | Error e) {
             observation.end(Outcome.FAILED, e);
             throw e;

@@ -149,7 +149,7 @@ final class StateOpening {
         long leftNs = Math.max(0, validNs - context.clock().elapsedNsSince(claim.begun()));
         long waitNs = Math.min(backOffNs, leftNs);
         againAtNs = context.clock().nanoTime() + waitNs;
-        backOffNs = Math.min(2 * backOffNs, context.settings().ttl().toNanos());
+        backOffNs = Math.min(2 * backOffNs, context.renewIntervalNs());
         return waitNs;
     }
 

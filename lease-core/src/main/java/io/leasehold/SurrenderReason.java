@@ -15,7 +15,7 @@ public enum SurrenderReason {
     /** The state store refused a commit because a higher epoch was opened there. */
     FENCED("a successor has opened the state"),
     /** Somebody who does not lead changed the state. The next term begins with the changed state. */
-    STATE_CHANGED("somebody else changed the state"),
+    STATE_CHANGED("the state was changed or set back"),
     /** It could not be found out whether a transaction with a commit of the state had been committed. */
     COMMIT_UNKNOWN("the outcome of a transaction is not known"),
     /** A listener threw when the lease was acquired. */

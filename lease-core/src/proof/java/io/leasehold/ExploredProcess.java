@@ -1,7 +1,5 @@
 package io.leasehold;
 
-import org.slf4j.helpers.NOPLogger;
-import io.leasehold.state.Transactions;
 import io.leasehold.ExploredEmission.Begun;
 import io.leasehold.ExploredEmission.Broken;
 import io.leasehold.ExploredEmission.Listed;
@@ -15,6 +13,7 @@ import io.leasehold.file.SimulatedFiles.Operation;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
@@ -29,6 +28,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.helpers.NOPLogger;
 
 /**
  * One run of one process: the shipped election and file stores, on this thread alone. It is a function of its inputs. Where

@@ -33,6 +33,7 @@ final class GraphDigest {
             "StateWriter.verificationsAsked",
             "StateWriter.verificationsDone",
             "Standby.gapToldAt",
+            "Standby.leaderIsGone",
             "Standby.toldOf",
             "EpochDirectory.reported",
             "LeaseElection.warned",

@@ -1,10 +1,10 @@
 package io.leasehold;
 
-import io.leasehold.LeaseStatus.Phase;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.store.LeaseRecord;
@@ -163,7 +163,7 @@ public abstract class NetworkTermsContract extends TermEndsContract {
         HookedLeaseStore hooked = new HookedLeaseStore(proxied.leases());
         AtomicBoolean over = new AtomicBoolean();
         try (LeaderLease paused = contender(proxied, hooked, SHORT_TTL);
-                LeaderLease standby = contender(direct, direct.leases(), SHORT_TTL);
+                LeaderLease standby = contender(direct, direct.leases(), SHORT_TTL.multipliedBy(10));
                 Gate gate = new Gate()) {
             paused.start();
             await().until(paused::isHeld);

@@ -1,12 +1,12 @@
 package io.leasehold;
 
-import io.leasehold.memory.MemoryStores;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseSpec;
 import io.leasehold.kubernetes.MockApiServer;
+import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateStore;
 import java.time.Duration;
 import java.time.Instant;

@@ -19,7 +19,12 @@ final class ServerMutants {
                         Mutant.edit(
                                 LEASE,
                                 "if (isClaim(next) && !found.unchangedFrom(expected)) {",
-                                "if (isClaim(next) && found.epoch() < 0) {")),
+                                "if (isClaim(next) && found.epoch() < 0) {"),
+                        // So that some know of higher epochs than others.
+                        Mutant.edit(
+                                "Standby.java",
+                                "outcome = context.store().replace(found, record);",
+                                "context.memory().sawEpoch(record.epoch()); outcome = context.store().replace(found, record);")),
                 Mutant.simulatedOnServer(
                         "A_REFUSED_RENEW_REPLACES_WHATEVER_IS_THERE",
                         Rule.ONE_HOLDER,
@@ -39,10 +44,7 @@ final class ServerMutants {
                         "AN_OLDER_EPOCH_MAY_OPEN_AND_WRITE_THE_STATE",
                         Rule.A_SEAL_FENCES,
                         Mutant.edit(STATE, "if (found.epoch() > epoch ||", "if (found.epoch() < 0 ||"),
-                        Mutant.edit(
-                                SESSION,
-                                "if (found.version().compareTo(known.version()) >= 0) {",
-                                "if (found.epoch() < 0) {")),
+                        Mutant.edit(SESSION, "if (!older || setBack) {", "if (found.epoch() < 0) {")),
                 Mutant.simulatedOnServer(
                         "A_LATE_COMMIT_LOOKS_LIKE_THE_ONE_AFTER_IT",
                         Rule.COMMITS_ARE_KEPT,

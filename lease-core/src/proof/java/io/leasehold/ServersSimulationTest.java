@@ -17,13 +17,15 @@ class ServersSimulationTest {
     @Test
     void everyRuleHoldsInRandomHistoriesWithRedis() throws InterruptedException, ExecutionException {
         RedisServer server = RedisServer.shared();
-        SimulationTest.requireThatStoresWereTried(SimulationTest.run("Redis", () -> new RedisRecords(server), RUNS_WITH_REDIS));
+        SimulationTest.requireThatStoresWereTried(
+                SimulationTest.run("Redis", () -> new RedisRecords(server), RUNS_WITH_REDIS));
     }
 
     @Test
     void everyRuleHoldsInRandomHistoriesWithKubernetes() throws Exception {
         try (MockApiServer api = new MockApiServer()) {
-            SimulationTest.requireThatStoresWereTried(SimulationTest.run("Kubernetes", () -> new KubernetesRecords(api), RUNS_WITH_KUBERNETES));
+            SimulationTest.requireThatStoresWereTried(
+                    SimulationTest.run("Kubernetes", () -> new KubernetesRecords(api), RUNS_WITH_KUBERNETES));
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.leasehold;
 
-import io.leasehold.store.LeaseConfigurationException;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;

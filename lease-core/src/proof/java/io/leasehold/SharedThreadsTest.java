@@ -1,13 +1,14 @@
 package io.leasehold;
 
-import io.leasehold.memory.MemoryStores;
-import io.leasehold.LeaseStatus.Phase;
-import io.leasehold.state.StateStore;
-import io.leasehold.file.FileStores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaseCounts.RenewOutcome;
+import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.file.FileStores;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -16,7 +17,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -60,13 +64,21 @@ class SharedThreadsTest {
         await().atMost(PATIENCE).until(() -> threads() == 0);
     }
 
+    private static long renewals(LeaderLease lease) {
+        return Objects.requireNonNull(lease.counts().renewals().get(RenewOutcome.CONFIRMED));
+    }
+
     @Test
     void aLeaseWhoseStoreHangsDisturbsNoOther() {
         Duration ttl = Duration.ofSeconds(3);
         HookedLeaseStore hanging = new HookedLeaseStore(MemoryStores.lease());
         List<LeaderLease> others = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            others.add(contender("lease " + i, MemoryStores.lease(), ttl));
+            LeaseSettings settings = LeaseSettings.builder("lease " + i)
+                    .ttl(PATIENCE)
+                    .renewInterval(Duration.ofMillis(200))
+                    .build();
+            others.add(new LeaderLease(settings, MemoryStores.lease(), null));
         }
         try (LeaderLease hung = contender("hung", hanging, ttl);
                 Gate gate = new Gate()) {
@@ -76,6 +88,10 @@ class SharedThreadsTest {
             hanging.beforeWrite = gate::pass;
             gate.awaitReached();
             await().until(() -> !hung.isHeld());
+            Map<LeaderLease, Long> before =
+                    others.stream().collect(Collectors.toMap(lease -> lease, SharedThreadsTest::renewals));
+            await().until(() ->
+                    others.stream().allMatch(lease -> renewals(lease) > Objects.requireNonNull(before.get(lease)) + 2));
             assertThat(gate.isOpen()).isFalse();
             assertThat(others)
                     .allSatisfy(lease -> assertThat(lease.requireEpoch()).isEqualTo(1));
@@ -156,8 +172,7 @@ class SharedThreadsTest {
     private void cycle(int times) {
         for (int i = 0; i < times; i++) {
             LeaseStore store = FileStores.lease(directory, "orders", FileStores.Options.DEFAULTS);
-            StateStore states =
-                    FileStores.state(directory.resolve("state"), "orders", FileStores.Options.DEFAULTS);
+            StateStore states = FileStores.state(directory.resolve("state"), "orders", FileStores.Options.DEFAULTS);
             LeaseSettings settings =
                     LeaseSettings.builder("orders").ttl(PATIENCE).build();
             try (LeaderLease lease = new LeaderLease(settings, store, states)) {

@@ -35,8 +35,8 @@ class SpreadMutantsTest {
                 changed(
                         "WHAT_IS_HERE_IS_TAKEN_AGAIN",
                         "Spread.java",
-                        "if (turn.seat() == seat && !known.containsKey(partition)) {",
-                        "if (turn.seat() == seat) {"),
+                        "view.turn(partition).seat() == seat && !known.containsKey(partition)",
+                        "view.turn(partition).seat() == seat"),
                 changed(
                         "WHAT_LEAVES_DURING_A_LOOK_IS_TAKEN_AGAIN",
                         "Spread.java",
@@ -45,8 +45,8 @@ class SpreadMutantsTest {
                 changed(
                         "AN_EPOCH_IS_USED_AGAIN",
                         "Spread.java",
-                        "new Turn(turn.number() + 1, seat)",
-                        "new Turn(Math.max(1, turn.number()), seat)"),
+                        "new Turn(view.turn(partition).number() + 1, seat)",
+                        "new Turn(Math.max(1, view.turn(partition).number()), seat)"),
                 changed(
                         "CHECKPOINTS_STAY_BEHIND",
                         "Spread.java",
@@ -141,7 +141,8 @@ class SpreadMutantsTest {
             Class<?> hunt = Class.forName("io.leasehold.partition.SpreadHunt", true, loader);
             String found = (String) hunt.getMethod("hunt").invoke(null);
             assertThat(found).as("what %s breaks", mutant).isNotEmpty();
-            System.out.println("Mutant " + mutant + ": " + found.lines().filter(line -> !line.isBlank()).findFirst().orElse(""));
+            System.out.println("Mutant " + mutant + ": "
+                    + found.lines().filter(line -> !line.isBlank()).findFirst().orElse(""));
         }
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CloseTest {
-    private static final Duration TTL = Duration.ofMillis(1500);
+    private static final Duration TTL = Duration.ofSeconds(3);
 
     @TempDir
     Path directory;

@@ -254,8 +254,9 @@ class ForgottenEpochsTest {
         Contender late = contender("late");
         late.settle();
         Files.writeString(marker, "not json");
-        late.pass(TTL);
+        late.pass(TTL.dividedBy(2));
         assertThat(late.status().currentHolder()).isEqualTo("holder");
+        late.pass(TTL.dividedBy(2));
         assertThat(late.isHeld()).isFalse();
         Files.writeString(marker, contents);
         late.pass(Duration.ofSeconds(1));

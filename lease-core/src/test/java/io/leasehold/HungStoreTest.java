@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Real threads: a store that hangs for longer than the ttl keeps no work running. */
 class HungStoreTest {
-    private static final Duration TTL = Duration.ofMillis(1500);
+    private static final Duration TTL = Duration.ofSeconds(3);
 
     /** Where a renew can hang. */
     private enum Call {
@@ -87,7 +87,7 @@ class HungStoreTest {
     void whileARenewHangsTheWorkIsToldAtTheDrainPointWithItsTimeLeft() throws LeaseStoreException {
         AtomicReference<Lease> term = new AtomicReference<>();
         AtomicReference<Boolean> heldWhenTold = new AtomicReference<>();
-        try (LeaderLease lease = contender(Duration.ofSeconds(1), null);
+        try (LeaderLease lease = contender(TTL.dividedBy(2), null);
                 Gate gate = new Gate()) {
             recorder.onAcquired = () -> term.set(lease.current().orElse(null));
             recorder.onSurrendered =

@@ -50,7 +50,14 @@ class InterruptedCallersTest {
 
     private void lead() {
         lease.start();
+        awaitAcquired();
+    }
+
+    /** A lease is held a moment before its listeners are told. */
+    private void awaitAcquired() {
         await().until(lease::isHeld);
+        String call = "acquired " + lease.requireEpoch();
+        await().until(() -> recorder.calls.contains(call));
     }
 
     private static void interrupted(Runnable call) {
@@ -62,7 +69,7 @@ class InterruptedCallersTest {
     @Test
     void anInterruptedThreadStartsLooksAndStepsDown() {
         interrupted(lease::start);
-        await().until(lease::isHeld);
+        awaitAcquired();
         interrupted(() -> assertThat(lease.isHeld()).isTrue());
         interrupted(() -> assertThat(lease.status().phase()).isEqualTo(Phase.HOLDING));
         interrupted(lease::stepDown);

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +76,25 @@ class LeaderLeaseTest {
             assertThat(calls).containsExactly("a acquired 1", "a surrendered 1 CLOSED", "b acquired 2");
         }
         assertThat(calls).endsWith("b surrendered 2 CLOSED");
+    }
+
+    @Test
+    void aStartThatFailedCanBeRepeated() {
+        AtomicBoolean fails = new AtomicBoolean(true);
+        LeaseStore store = new HookedLeaseStore(MemoryStores.lease()) {
+            @Override
+            public String location() {
+                if (fails.getAndSet(false)) {
+                    throw new IllegalStateException("no location");
+                }
+                return super.location();
+            }
+        };
+        try (LeaderLease lease = new LeaderLease(LeaseSettings.builder("orders").build(), store, null)) {
+            assertThatThrownBy(lease::start).hasMessage("no location");
+            lease.start();
+            await().until(lease::isHeld);
+        }
     }
 
     @Test

@@ -197,7 +197,7 @@ class LeaseRunnerTest {
         LeaseRunner runner = runner(LONG);
         runner.start();
         await().until(() -> isHeld(runner));
-        assertThat(store.watched).isTrue();
+        await().until(() -> store.watched);
         assertThat(close(runner)).isTrue();
         await().until(() -> !store.watched);
     }

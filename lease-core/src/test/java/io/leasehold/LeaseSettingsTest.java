@@ -168,9 +168,10 @@ class LeaseSettingsTest {
         Duration renew = Duration.ofMillis(renewMs);
         assertThatThrownBy(() -> Setting.RENEW_INTERVAL.build(renew))
                 .isInstanceOf(LeaseConfigurationException.class)
-                .hasMessageStartingWith("renew-interval is " + renew + ": two renew intervals do not fit")
-                .hasMessageContaining("PT19.4S later (ttl PT30S less the margin PT0.6S and the drain timeout PT10S)")
-                .hasMessageEndingWith("Shorten the renew interval or the drain timeout, or lengthen the ttl.");
+                .hasMessageStartingWith("renew-interval is " + renew
+                        + ": two renew intervals and the drain timeout take "
+                        + renew.multipliedBy(2).plusSeconds(10) + ", but the ttl of PT30S has room for only PT29.4S")
+                .hasMessageEndingWith("Shorten it, or lengthen the ttl.");
     }
 
     @Test
@@ -184,7 +185,7 @@ class LeaseSettingsTest {
     void aDrainTimeoutThatLeavesNoRoomForTwoRenewIntervalsIsRefused(long drainMs) {
         assertThatThrownBy(() -> Setting.DRAIN_TIMEOUT.build(Duration.ofMillis(drainMs)))
                 .isInstanceOf(LeaseConfigurationException.class)
-                .hasMessageContaining("two renew intervals do not fit");
+                .hasMessageStartingWith("drain-timeout is " + Duration.ofMillis(drainMs) + ": two renew intervals");
     }
 
     @Test

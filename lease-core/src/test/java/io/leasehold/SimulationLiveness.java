@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Then the leader dies, and the others, which have been watching it, take over: within its ttl and a twentieth after the
  * beginning of its last confirmed write where they were told of that write, and a renew interval later where they had to
- * look for it. A standby whose own claim of a higher epoch has failed is not a hot one: that claim may still be there one
- * day, so it doubts what it sees, and waits for the longest ttl that it knows.
+ * look for it. A standby whose own claim of a higher epoch was written but not confirmed is not a hot one: that claim may
+ * still be there one day, so it doubts what it sees, and waits for the longest ttl that it knows.
  */
 final class SimulationLiveness {
     /** The clocks of this simulation are at most 0.05 % slow. */

@@ -2,6 +2,7 @@ package io.leasehold;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.FaultyLeaseStore.Write;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseRecord;
@@ -273,6 +274,35 @@ class StandbyTest {
         directory.deleteEpochs();
         standby.settle();
         assertTakesOverAfter(TTL, 5);
+    }
+
+    @Test
+    void aLeaderWhoseLeaseHasRunOutIsNoLeader() {
+        directory.write(4, 1, "PT10S", wall(TTL), false);
+        standby.memory.rest(clock, TTL.multipliedBy(5));
+        standby.pass(TTL.minus(MILLI));
+        assertThat(standby.status().currentHolder()).isNotNull();
+        standby.pass(RENEW);
+        assertThat(standby.status().currentHolder()).isNull();
+    }
+
+    @Test
+    void aLeaderIsUnknownWhileTheLeaseCannotBeRead() {
+        directory.write(4, 1, "PT10S", wall(TTL), false);
+        standby.settle();
+        standby.store.readsFail = true;
+        standby.pass(RENEW);
+        assertThat(standby.status().currentHolder()).isNull();
+    }
+
+    @Test
+    void aClaimThatFailedIsTriedAgainSoon() {
+        directory.write(4, 1, "PT10S", wall(TTL), true);
+        standby.store.write = Write.FAILS;
+        standby.settle();
+        standby.store.write = Write.PASSES;
+        standby.pass(RENEW);
+        assertThat(standby.lease().epoch()).isEqualTo(5);
     }
 
     @Test

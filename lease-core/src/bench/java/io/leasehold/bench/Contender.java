@@ -44,7 +44,8 @@ enum Contender {
 
     /** Those whose server is there; {@code -Dleasehold.bench.only=FILES,REDIS} picks some. */
     static List<Contender> available(Servers servers) {
-        List<String> only = List.of(System.getProperty("leasehold.bench.only", "").split(",", -1));
+        List<String> only =
+                List.of(System.getProperty("leasehold.bench.only", "").split(",", -1));
         return Stream.of(values())
                 .filter(contender -> servers.has(contender.server))
                 .filter(contender -> only.contains("") || only.contains(contender.name()))

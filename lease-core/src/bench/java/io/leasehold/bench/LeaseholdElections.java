@@ -38,19 +38,14 @@ final class LeaseholdElections {
 
     static Elections redis(Duration ttl, boolean withState) {
         RedisStores stores = RedisStores.to(RedisURI.create(Server.REDIS.address()), RedisStores.Options.DEFAULTS);
-        return (name, onAcquired, onLost) -> candidate(
-                name,
-                ttl,
-                stores.lease(name),
-                withState ? stores.state(name) : null,
-                onAcquired,
-                onLost);
+        return (name, onAcquired, onLost) ->
+                candidate(name, ttl, stores.lease(name), withState ? stores.state(name) : null, onAcquired, onLost);
     }
 
     static Elections postgres(Duration ttl, boolean withState) {
         JdbcStores stores = new JdbcStores(OtherElections.pool(), JdbcStores.Options.DEFAULTS);
-        return (name, onAcquired, onLost) -> candidate(
-                name, ttl, stores.lease(name), withState ? stores.state(name) : null, onAcquired, onLost);
+        return (name, onAcquired, onLost) ->
+                candidate(name, ttl, stores.lease(name), withState ? stores.state(name) : null, onAcquired, onLost);
     }
 
     static Elections kubernetes(Duration ttl) {

@@ -114,7 +114,8 @@ final class OneProcess {
         }
         double limit = new Table.Values(plain.subList(1, plain.size())).median();
         Table.Values measured = new Table.Values(commits.subList(1, commits.size()));
-        String beside = Table.number(100 * measured.median() / limit) + " % of " + Table.number(limit) + " plain writes";
+        String beside =
+                Table.number(100 * measured.median() / limit) + " % of " + Table.number(limit) + " plain writes";
         table.add("Commits a second, " + state + ", threads: " + threads, contender.label, "", measured, beside);
     }
 }

@@ -56,8 +56,8 @@ final class OtherElections {
 
     private static Elections.Candidate spring(
             LockRegistry<?> locks, String name, Runnable onAcquired, Runnable onLost) {
-        LockRegistryLeaderInitiator initiator =
-                new LockRegistryLeaderInitiator(locks, new DefaultCandidate(UUID.randomUUID().toString(), name) {
+        LockRegistryLeaderInitiator initiator = new LockRegistryLeaderInitiator(
+                locks, new DefaultCandidate(UUID.randomUUID().toString(), name) {
                     @Override
                     public void onGranted(Context context) {
                         onAcquired.run();

@@ -60,11 +60,7 @@ final class PartitionMoves {
             while (all.stream().mapToInt(instance -> instance.begun.size()).sum() < PARTITIONS) {
                 Thread.sleep(10);
             }
-            add(
-                    "until those of a killed instance are held",
-                    contender,
-                    "s",
-                    (System.nanoTime() - killedNs) / 1e9);
+            add("until those of a killed instance are held", contender, "s", (System.nanoTime() - killedNs) / 1e9);
         } finally {
             all.forEach(instance -> instance.process.destroyForcibly());
         }
@@ -86,10 +82,7 @@ final class PartitionMoves {
                 throw new IllegalStateException("The instances hold " + held + " partitions, not " + expected);
             }
             Thread.sleep(10);
-            held = all.stream()
-                    .map(instance -> instance.begun.size())
-                    .sorted()
-                    .toList();
+            held = all.stream().map(instance -> instance.begun.size()).sorted().toList();
         }
     }
 
@@ -124,7 +117,10 @@ final class PartitionMoves {
 
         Instance(Contender contender) {
             process = servers.run(
-                    PartitionProgram.class, contender.name(), String.valueOf(PARTITIONS), String.valueOf(TTL.toMillis()));
+                    PartitionProgram.class,
+                    contender.name(),
+                    String.valueOf(PARTITIONS),
+                    String.valueOf(TTL.toMillis()));
             OutputStream keptOpen = process.getOutputStream();
             Thread reader = new Thread(this::read, "partitions " + keptOpen.hashCode());
             reader.setDaemon(true);
@@ -147,6 +143,5 @@ final class PartitionMoves {
                 throw new UncheckedIOException(e);
             }
         }
-
     }
 }

@@ -22,8 +22,8 @@ final class Replica implements AutoCloseable {
     private final ConcurrentHashMap<String, BlockingQueue<Long>> told = new ConcurrentHashMap<>();
 
     Replica(Servers servers, Contender contender, Duration ttl, String election, int count) {
-        process = servers.run(
-                ReplicaProgram.class, contender.name(), ttl.toString(), election, Integer.toString(count));
+        process =
+                servers.run(ReplicaProgram.class, contender.name(), ttl.toString(), election, Integer.toString(count));
         commands = process.getOutputStream();
         Thread reader = new Thread(this::read, "reader");
         reader.setDaemon(true);

@@ -54,23 +54,12 @@ public final class Json {
     public static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        /**
-         * Contents that cannot be relied on.
-         *
-         * @param message why
-         */
         public UnreadableException(String message) {
             super(message);
         }
     }
 
-    /**
-     * The file that tells what a directory is for.
-     *
-     * @param kind what is kept there: a lease or a state
-     * @param lease the lease's name
-     * @param id the lease's id
-     */
+    /** The file that tells what a directory is for. Its kind is a lease or a state. */
     public record Marker(String kind, String lease, String id) {}
 
     /**
@@ -86,23 +75,11 @@ public final class Json {
     public record Segment(
             String lease, String holder, long epoch, long sequence, boolean seeded, Map<String, String> entries) {}
 
-    /**
-     * A term of the lease as text.
-     *
-     * @param record the term
-     * @return UTF-8
-     */
     public static byte[] write(LeaseRecord record) {
         return MAPPER.writeValueAsBytes(parts(record));
     }
 
-    /**
-     * A term of the lease as text, with a mark of the directory that it is written into.
-     *
-     * @param record the term
-     * @param directory what tells the directory from others
-     * @return UTF-8
-     */
+    /** A term of the lease as text, with a mark of the directory that it is written into. */
     public static byte[] write(LeaseRecord record, long directory) {
         Map<String, Object> parts = parts(record);
         parts.put(DIRECTORY, directory);
@@ -124,12 +101,6 @@ public final class Json {
         return parts;
     }
 
-    /**
-     * A marker as text.
-     *
-     * @param marker the marker
-     * @return UTF-8
-     */
     public static byte[] write(Marker marker) {
         Map<String, Object> parts = new LinkedHashMap<>();
         parts.put("kind", marker.kind());
@@ -138,12 +109,6 @@ public final class Json {
         return MAPPER.writeValueAsBytes(parts);
     }
 
-    /**
-     * A segment as text.
-     *
-     * @param segment the segment
-     * @return UTF-8
-     */
     public static byte[] write(Segment segment) {
         Map<String, Object> parts = new LinkedHashMap<>();
         parts.put(LEASE, segment.lease());
@@ -155,27 +120,11 @@ public final class Json {
         return MAPPER.writeValueAsBytes(parts);
     }
 
-    /**
-     * Reads a term of the lease.
-     *
-     * @param contents the text
-     * @param epoch the epoch that the contents are found under
-     * @return the term
-     * @throws UnreadableException unless it is a whole one of this epoch
-     */
     public static LeaseRecord readLease(byte[] contents, long epoch) throws UnreadableException {
         return record(parts(contents), epoch);
     }
 
-    /**
-     * Reads a term of the lease that says which directory it was written into, as far as it does.
-     *
-     * @param contents the text
-     * @param epoch the epoch that the contents are found under
-     * @param directory what tells the directory from others
-     * @return the term
-     * @throws UnreadableException unless it is a whole one of this epoch and this directory
-     */
+    /** Reads a term of the lease, and checks the directory that it was written into, if it names one. */
     public static LeaseRecord readLease(byte[] contents, long epoch, long directory) throws UnreadableException {
         Parts parts = parts(contents);
         LeaseRecord record = record(parts, epoch);
@@ -185,13 +134,7 @@ public final class Json {
         return record;
     }
 
-    /**
-     * Reads a term of the lease that names its epoch itself.
-     *
-     * @param contents the text
-     * @return the term
-     * @throws UnreadableException unless it is a whole one
-     */
+    /** Reads a term of the lease that names its epoch itself. */
     public static LeaseRecord readLease(byte[] contents) throws UnreadableException {
         Parts parts = parts(contents);
         return record(parts, parts.positive(EPOCH));
@@ -213,21 +156,7 @@ public final class Json {
                 .withTerms(parts.textIfAny("terms"));
     }
 
-    /**
-     * A term of the lease whose parts a store keeps apart, without the terms before it.
-     *
-     * @param holder the holder's id
-     * @param claim the claim's random text
-     * @param epoch the term's number
-     * @param sequence the number of the write
-     * @param ttl an ISO-8601 duration
-     * @param expiresAt an ISO-8601 instant
-     * @param released whether the holder has given the lease up
-     * @param state the version of the state, as text
-     * @param process what names the holder's process, or empty
-     * @return the term
-     * @throws UnreadableException where a part is out of its range, or no duration, instant or version
-     */
+    /** A term of the lease whose parts a store keeps apart, without the terms before it. */
     public static LeaseRecord term(
             String holder,
             String claim,
@@ -262,26 +191,11 @@ public final class Json {
         }
     }
 
-    /**
-     * Reads a marker.
-     *
-     * @param contents the text
-     * @return the marker
-     * @throws UnreadableException unless it is a whole one
-     */
     public static Marker readMarker(byte[] contents) throws UnreadableException {
         Parts parts = parts(contents);
         return new Marker(parts.text("kind"), parts.text(LEASE), parts.text("id"));
     }
 
-    /**
-     * Reads a segment.
-     *
-     * @param contents the text
-     * @param epoch the epoch that the contents are found under
-     * @return the segment
-     * @throws UnreadableException unless it is a whole one of this epoch
-     */
     public static Segment readSegment(byte[] contents, long epoch) throws UnreadableException {
         Parts parts = parts(contents);
         requireEpoch(epoch, parts.number(EPOCH));
@@ -294,12 +208,6 @@ public final class Json {
                 parts.object(ENTRIES).texts());
     }
 
-    /**
-     * A state as text.
-     *
-     * @param state the state
-     * @return UTF-8
-     */
     public static byte[] write(StateRecord state) {
         Map<String, Object> parts = new LinkedHashMap<>();
         parts.put(LEASE, state.leaseId());
@@ -310,13 +218,6 @@ public final class Json {
         return MAPPER.writeValueAsBytes(parts);
     }
 
-    /**
-     * Reads a state.
-     *
-     * @param contents the text
-     * @return the state
-     * @throws UnreadableException unless it is a whole one
-     */
     public static StateRecord readState(byte[] contents) throws UnreadableException {
         Parts parts = parts(contents);
         if (parts.number(SEQUENCE) < 0) {
@@ -330,34 +231,16 @@ public final class Json {
                 parts.object(ENTRIES).texts());
     }
 
-    /**
-     * The entries of a state as text, for a store that keeps the rest in fields of its own.
-     *
-     * @param entries the entries
-     * @return UTF-8
-     */
+    /** The entries of a state as text, for a store that keeps the rest in fields of its own. */
     public static byte[] writeEntries(Map<String, String> entries) {
         return MAPPER.writeValueAsBytes(new TreeMap<>(entries));
     }
 
-    /**
-     * Reads entries.
-     *
-     * @param contents the text
-     * @return the entries
-     * @throws UnreadableException unless they are whole
-     */
     public static SortedMap<String, String> readEntries(byte[] contents) throws UnreadableException {
         return parts(contents).texts();
     }
 
-    /**
-     * Refuses a text that fills what is read of it: it may go on, and is no whole one.
-     *
-     * @param contents what was read
-     * @param limit how many bytes are read at most
-     * @throws UnreadableException where there are as many
-     */
+    /** Refuses a text that reaches the limit of what is read, because it may go on. */
     public static void requireWhole(byte[] contents, int limit) throws UnreadableException {
         if (contents.length >= limit) {
             throw new UnreadableException("it has " + limit + " bytes or more");

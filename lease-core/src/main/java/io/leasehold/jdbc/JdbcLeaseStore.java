@@ -137,12 +137,13 @@ final class JdbcLeaseStore extends ConditionalLeaseStore {
         if (!handOver || !notices.areHeard()) {
             try (PreparedStatement statement = session.prepare(sql)) {
                 binding.bind(statement);
-                return statement.executeUpdate() == 1;
+                return Session.write(statement);
             }
         }
         try (PreparedStatement statement = session.prepare(Notices.telling(sql))) {
             statement.setString(binding.bind(statement), location());
             try (ResultSet result = statement.executeQuery()) {
+                Session.requireReplicated(statement.getWarnings());
                 return result.next();
             }
         }

@@ -119,7 +119,7 @@ final class JdbcStateStore extends ConditionalStateStore {
                 + " (lease_id, holder, epoch, sequence, entries, name) values (?, ?, ?, ?, ?, ?)";
         try (PreparedStatement statement = session.prepare(sql)) {
             bind(statement, next);
-            return statement.executeUpdate() == 1;
+            return Session.write(statement);
         } catch (SQLException e) {
             if (SqlFailure.of(e) == SqlFailure.DUPLICATE) {
                 return false;
@@ -130,7 +130,8 @@ final class JdbcStateStore extends ConditionalStateStore {
 
     private boolean update(Session session, StateRecord expected, StateRecord next) throws SQLException {
         boolean sameTerm = expected.sameTerm(next);
-        try (PreparedStatement statement = session.prepare(update(sameTerm))) {
+        String turn = TransactionLimit.of(session.connection()).turn();
+        try (PreparedStatement statement = session.prepare(update(sameTerm) + turn)) {
             return update(statement, sameTerm, expected, next);
         }
     }
@@ -150,7 +151,7 @@ final class JdbcStateStore extends ConditionalStateStore {
         if (sameTerm) {
             statement.setString(10, text(expected.entries()));
         }
-        return statement.executeUpdate() == 1;
+        return Session.write(statement);
     }
 
     @Override
@@ -191,7 +192,8 @@ final class JdbcStateStore extends ConditionalStateStore {
         @Override
         public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
             return run(transaction, limit, (vendor, condition) -> {
-                try (PreparedStatement statement = transaction.prepareStatement(update(true) + condition)) {
+                try (PreparedStatement statement =
+                        transaction.prepareStatement(update(true) + condition + vendor.turn())) {
                     vendor.bind(statement, 11, limit);
                     return update(statement, true, expected, next);
                 }
@@ -202,7 +204,7 @@ final class JdbcStateStore extends ConditionalStateStore {
         public @Nullable StateRecord lock(Connection transaction, Duration limit) {
             return run(transaction, limit, (vendor, condition) -> {
                         try (PreparedStatement statement =
-                                transaction.prepareStatement(select(condition + " for update"))) {
+                                transaction.prepareStatement(select(condition + vendor.turn() + " for update"))) {
                             vendor.bind(statement, 2, limit);
                             return read(statement);
                         }
@@ -233,8 +235,10 @@ final class JdbcStateStore extends ConditionalStateStore {
             boolean committed = false;
             try {
                 T result = work.apply(own, options.timeout());
+                own.clearWarnings();
                 own.commit();
                 committed = true;
+                Session.requireReplicated(own.getWarnings());
                 return result;
             } finally {
                 if (!committed) {

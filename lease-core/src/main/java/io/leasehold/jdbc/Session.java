@@ -5,15 +5,23 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.sql.SQLTransientException;
+import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLWarning;
+import org.postgresql.util.ServerErrorMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A connection of the pool, set up so that each statement commits by itself and ends in time; given back as it was. */
 final class Session implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
+
+    /** The standard's state for a statement that may have been completed. */
+    private static final String OUTCOME_UNKNOWN = "40003";
 
     private interface Step {
         void run() throws SQLException;
@@ -38,7 +46,7 @@ final class Session implements AutoCloseable {
                 connection.setAutoCommit(true);
             }
             if (product().equals("PostgreSQL")) {
-                awaitDisk();
+                correctSettings();
             }
         } catch (SQLException | RuntimeException | Error e) {
             close();
@@ -68,14 +76,16 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** PostgreSQL would lose acknowledged commits in a crash where synchronous_commit is off. */
-    private void awaitDisk() throws SQLException {
-        String sql = "select set_config('synchronous_commit', 'on', false)"
-                + " where current_setting('synchronous_commit', true) = 'off'";
+    /** PostgreSQL may be set to lose acknowledged commits in a crash, and not to warn of those that no standby has. */
+    private void correctSettings() throws SQLException {
+        String sql = "select name, before, set_config(name, wanted, false) from (values"
+                + " ('synchronous_commit', 'off', 'on'), ('client_min_messages', 'error', 'warning'))"
+                + " as settings (name, before, wanted) where current_setting(name, true) = before";
         try (PreparedStatement statement = prepare(sql);
                 ResultSet changed = statement.executeQuery()) {
-            if (changed.next()) {
-                undo.push(() -> execute("set synchronous_commit = off"));
+            while (changed.next()) {
+                String reset = "set " + changed.getString(1) + " = " + changed.getString(2);
+                undo.push(() -> execute(reset));
             }
         }
     }
@@ -114,6 +124,37 @@ final class Session implements AutoCloseable {
         } catch (SQLException | RuntimeException e) {
             statement.close();
             throw e;
+        }
+    }
+
+    /** Runs a statement that is to write one row. Returns whether it has. */
+    static boolean write(PreparedStatement statement) throws SQLException {
+        int rows = statement.executeUpdate();
+        requireReplicated(statement.getWarnings());
+        return rows == 1;
+    }
+
+    /**
+     * Refuses a write that PostgreSQL's synchronous standby may not have. If a time-out ends the wait for the standby, the write
+     * succeeds with a warning, and a failover would lose it.
+     */
+    static void requireReplicated(@Nullable SQLWarning warnings) throws SQLException {
+        for (SQLWarning warning = warnings; warning != null; warning = warning.getNextWarning()) {
+            if (endedTheWait(warning)) {
+                throw new SQLTransientException(
+                        "PostgreSQL's synchronous standby hasn't confirmed the write", OUTCOME_UNKNOWN, warning);
+            }
+        }
+    }
+
+    /** The text of the warning depends on the server's language. */
+    private static boolean endedTheWait(SQLWarning warning) {
+        try {
+            ServerErrorMessage message =
+                    warning instanceof PSQLWarning ofServer ? ofServer.getServerErrorMessage() : null;
+            return message != null && "SyncRepWaitForLSN".equals(message.getRoutine());
+        } catch (NoClassDefFoundError e) {
+            return false;
         }
     }
 

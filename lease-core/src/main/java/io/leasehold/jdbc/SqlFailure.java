@@ -86,7 +86,8 @@ enum SqlFailure {
         return switch (this) {
             case NO_TABLE ->
                 "There is no table " + table + " that this user can see. Create it with the script"
-                        + " io/leasehold/jdbc/schema-<database>.sql of the library's jar.";
+                        + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. The Spring Boot starter creates"
+                        + " the tables lease and lease_state if lease.jdbc.initialize-schema is always.";
             case OTHER_COLUMNS ->
                 "The table " + table + " has other columns than expected. Compare it with the script"
                         + " io/leasehold/jdbc/schema-<database>.sql of the library's jar.";

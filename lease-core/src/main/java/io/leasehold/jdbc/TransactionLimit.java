@@ -6,9 +6,12 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,17 +20,23 @@ import org.slf4j.LoggerFactory;
  * happens. PostgreSQL and MariaDB can. On H2, the successor ends it. MySQL holds the lock until the connection ends.
  */
 enum TransactionLimit {
-    /** Counts for the rest of the transaction, and is set by the statement that takes the lock. */
-    POSTGRESQL(" and set_config('idle_in_transaction_session_timeout', ?, true) is not null", " for share") {
+    /**
+     * The limit counts for the rest of the transaction, and is set by the statement that takes the lock. Transactions that share
+     * the lock of a row can keep a writer waiting for ever. So all take an advisory lock first, for which they queue in order.
+     */
+    POSTGRESQL(
+            " and set_config('idle_in_transaction_session_timeout', ?, true) is not null",
+            " and pg_advisory_xact_lock_shared(hashtextextended(name, tableoid::bigint)) is not null for share",
+            " and pg_advisory_xact_lock(hashtextextended(name, tableoid::bigint)) is not null") {
         @Override
         void bind(PreparedStatement statement, int parameter, Duration limit) throws SQLException {
-            statement.setString(parameter, Long.toString(Math.max(1, limit.toMillis())));
+            statement.setString(parameter, Long.toString(Math.min(Integer.MAX_VALUE, Math.max(1, limit.toMillis()))));
         }
     },
     /** Counts whole seconds, and for the connection. */
-    MARIADB("", " lock in share mode"),
-    MYSQL("", " lock in share mode"),
-    OTHER("", " for update");
+    MARIADB("", " lock in share mode", ""),
+    MYSQL("", " lock in share mode", ""),
+    OTHER("", " for update", "");
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionLimit.class);
 
@@ -39,15 +48,18 @@ enum TransactionLimit {
         T run(TransactionLimit vendor, String condition) throws SQLException;
     }
 
-    /** What it was before the first lock of the transaction. A variable that is not set is a text. */
-    private static final String BEFORE = "cast(coalesce(@lease_idle, @@idle_transaction_timeout) as signed)";
+    /** Together they cover all transactions, and come before MariaDB's idle_transaction_timeout. */
+    private static final List<String> IDLE =
+            List.of("idle_write_transaction_timeout", "idle_readonly_transaction_timeout");
 
     private final String condition;
     private final String sharedLock;
+    private final String turn;
 
-    TransactionLimit(String condition, String sharedLock) {
+    TransactionLimit(String condition, String sharedLock, String turn) {
         this.condition = condition;
         this.sharedLock = sharedLock;
+        this.turn = turn;
     }
 
     /**
@@ -56,9 +68,8 @@ enum TransactionLimit {
     static <T> T run(Connection transaction, Duration limit, Statement<T> statement) throws SQLException {
         TransactionLimit vendor = of(transaction);
         if (vendor == MARIADB) {
-            execute(
-                    transaction,
-                    "set @lease_idle = " + BEFORE + ", idle_transaction_timeout = " + Math.max(1, limit.toSeconds()));
+            long seconds = Math.max(1, limit.toSeconds());
+            setIdle(transaction, name -> kept(name) + " = " + before(name) + ", " + name + " = " + seconds);
         }
         return statement.run(vendor, vendor.condition);
     }
@@ -66,7 +77,7 @@ enum TransactionLimit {
     /** Sets back what would outlive the transaction. */
     static void clear(Connection connection) throws SQLException {
         if (of(connection) == MARIADB) {
-            execute(connection, "set idle_transaction_timeout = " + BEFORE + ", @lease_idle = null");
+            setIdle(connection, name -> name + " = " + before(name) + ", " + kept(name) + " = null");
         }
     }
 
@@ -111,8 +122,26 @@ enum TransactionLimit {
         return sharedLock;
     }
 
+    /** A last condition of each statement that changes the state, or locks it for a change. */
+    String turn() {
+        return turn;
+    }
+
     /** Sets the parameter of the condition, if it has one. */
     void bind(PreparedStatement statement, int parameter, Duration limit) throws SQLException {}
+
+    private static void setIdle(Connection connection, UnaryOperator<String> change) throws SQLException {
+        execute(connection, "set " + IDLE.stream().map(change).collect(Collectors.joining(", ")));
+    }
+
+    /** What a variable was before the first lock of the transaction. One that is not set is a text. */
+    private static String before(String name) {
+        return "cast(coalesce(" + kept(name) + ", @@" + name + ") as signed)";
+    }
+
+    private static String kept(String name) {
+        return "@lease_" + name;
+    }
 
     private static void execute(Connection connection, String sql) throws SQLException {
         try (java.sql.Statement statement = connection.createStatement()) {
@@ -120,7 +149,7 @@ enum TransactionLimit {
         }
     }
 
-    private static TransactionLimit of(Connection connection) throws SQLException {
+    static TransactionLimit of(Connection connection) throws SQLException {
         return switch (String.valueOf(connection.getMetaData().getDatabaseProductName())) {
             case "PostgreSQL" -> POSTGRESQL;
             case "MariaDB" -> MARIADB;

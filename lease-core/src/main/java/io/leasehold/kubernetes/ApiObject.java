@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseStoreException;
 import java.net.HttpURLConnection;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -51,13 +52,13 @@ final class ApiObject<T extends HasMetadata> {
 
     /** The object; null where there is none. */
     @Nullable
-    T get() throws ApiException {
+    T get() throws LeaseStoreException {
         return ask("get", Set.of(), () -> objects.withName(name).get());
     }
 
     /** The object as it was created; null where there is one already. */
     @Nullable
-    T create(T object) throws ApiException {
+    T create(T object) throws LeaseStoreException {
         return ask(
                 "create",
                 Set.of(HttpURLConnection.HTTP_CONFLICT),
@@ -69,7 +70,7 @@ final class ApiObject<T extends HasMetadata> {
      * version and its uid: without the uid the server would create a Lease that was deleted anew.
      */
     @Nullable
-    T replace(T object) throws ApiException {
+    T replace(T object) throws LeaseStoreException {
         return ask(
                 "update",
                 Set.of(HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND),
@@ -81,13 +82,13 @@ final class ApiObject<T extends HasMetadata> {
      * object is there.
      *
      * @throws LeaseConfigurationException when it is sure that it may not
-     * @throws ApiException when the API server cannot be asked
+     * @throws LeaseStoreException when the API server cannot be asked
      */
-    void requirePermissions() throws ApiException {
+    void requirePermissions() throws LeaseStoreException {
         T found;
         try {
             found = get();
-        } catch (ApiException e) {
+        } catch (LeaseStoreException e) {
             if (e.getCause() instanceof KubernetesClientException failure
                     && failure.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {
                 requirePermissions(name, "get");
@@ -120,7 +121,7 @@ final class ApiObject<T extends HasMetadata> {
             SubjectAccessReviewStatus answer;
             try {
                 answer = review(verb, object);
-            } catch (ApiException e) {
+            } catch (LeaseStoreException e) {
                 LOG.debug("It is not known whether the account may {} {}", verb, resource(), e);
                 return;
             }
@@ -132,7 +133,7 @@ final class ApiObject<T extends HasMetadata> {
     }
 
     /** Creating is asked about without a name, as the API server does. */
-    private @Nullable SubjectAccessReviewStatus review(String verb, String object) throws ApiException {
+    private @Nullable SubjectAccessReviewStatus review(String verb, String object) throws LeaseStoreException {
         SelfSubjectAccessReview question = new SelfSubjectAccessReviewBuilder()
                 .withNewSpec()
                 .withNewResourceAttributes()
@@ -155,22 +156,23 @@ final class ApiObject<T extends HasMetadata> {
         return answered == null ? null : answered.getStatus();
     }
 
-    private <A> @Nullable A ask(String verb, Set<Integer> refusals, Supplier<@Nullable A> request) throws ApiException {
+    private <A> @Nullable A ask(String verb, Set<Integer> refusals, Supplier<@Nullable A> request)
+            throws LeaseStoreException {
         try {
             return BoundedCall.run(request::get, api.limit(), call -> call.cancel(true));
         } catch (TimeoutException e) {
-            throw new ApiException(describe(verb) + " has no whole answer within " + api.limit(), e);
+            throw new LeaseStoreException(describe(verb) + " has no whole answer within " + api.limit(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(describe(verb) + " was interrupted", e);
+            throw new LeaseStoreException(describe(verb) + " was interrupted", e);
         } catch (ExecutionException e) {
             if (!(e.getCause() instanceof KubernetesClientException failure)) {
-                throw new ApiException(describe(verb) + " failed: " + e.getCause(), e);
+                throw new LeaseStoreException(describe(verb) + " failed: " + e.getCause(), e);
             }
             if (refusals.contains(failure.getCode())) {
                 return null;
             }
-            throw new ApiException(describe(verb, failure), failure, api.retryAfter(failure.getCode()));
+            throw new LeaseStoreException(describe(verb, failure), failure, api.retryAfter(failure.getCode()));
         }
     }
 

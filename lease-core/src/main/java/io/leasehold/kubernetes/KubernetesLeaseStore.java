@@ -43,11 +43,7 @@ final class KubernetesLeaseStore extends ConditionalLeaseStore {
 
     @Override
     public void check() throws LeaseStoreException {
-        try {
-            object.requirePermissions();
-        } catch (ApiException e) {
-            throw failure(e);
-        }
+        object.requirePermissions();
     }
 
     @Override
@@ -85,29 +81,20 @@ final class KubernetesLeaseStore extends ConditionalLeaseStore {
     }
 
     private @Nullable Lease send(@Nullable Lease before, LeaseRecord next) throws LeaseStoreException {
-        try {
-            if (before != null) {
-                return object.replace(LeaseObjects.write(before, next));
-            }
-            Lease entirelyNew = new LeaseBuilder()
-                    .withNewMetadata()
-                    .withName(name)
-                    .withNamespace(api.namespace())
-                    .endMetadata()
-                    .build();
-            return object.create(LeaseObjects.write(entirelyNew, next));
-        } catch (ApiException e) {
-            throw failure(e);
+        if (before != null) {
+            return object.replace(LeaseObjects.write(before, next));
         }
+        Lease entirelyNew = new LeaseBuilder()
+                .withNewMetadata()
+                .withName(name)
+                .withNamespace(api.namespace())
+                .endMetadata()
+                .build();
+        return object.create(LeaseObjects.write(entirelyNew, next));
     }
 
     private Look look() throws LeaseStoreException {
-        Lease found;
-        try {
-            found = object.get();
-        } catch (ApiException e) {
-            throw failure(e);
-        }
+        Lease found = object.get();
         Look look = found == null ? new Look(LeaseSnapshot.empty(location), null) : lookAt(found);
         last = look;
         return look;
@@ -136,9 +123,5 @@ final class KubernetesLeaseStore extends ConditionalLeaseStore {
     @Override
     public String location() {
         return location;
-    }
-
-    private static LeaseStoreException failure(ApiException cause) {
-        return new LeaseStoreException(String.valueOf(cause.getMessage()), cause.getCause(), cause.retryAfter());
     }
 }

@@ -6,6 +6,7 @@ import io.leasehold.internal.Json;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseStoreException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
@@ -49,7 +50,7 @@ final class KubernetesStateStore extends ConditionalStateStore {
     public void check() {
         try {
             object.requirePermissions();
-        } catch (ApiException e) {
+        } catch (LeaseStoreException e) {
             throw failure(e);
         }
     }
@@ -93,7 +94,7 @@ final class KubernetesStateStore extends ConditionalStateStore {
         requireSmallEnough(next, before, opens);
         try {
             return before != null ? object.replace(next) : object.create(next);
-        } catch (ApiException e) {
+        } catch (LeaseStoreException e) {
             throw failure(e);
         }
     }
@@ -124,7 +125,7 @@ final class KubernetesStateStore extends ConditionalStateStore {
         ConfigMap found;
         try {
             found = object.get();
-        } catch (ApiException e) {
+        } catch (LeaseStoreException e) {
             throw failure(e);
         }
         Look look = new Look(found == null ? null : parse(found), found);
@@ -153,7 +154,7 @@ final class KubernetesStateStore extends ConditionalStateStore {
         return location;
     }
 
-    private static StateStoreException failure(ApiException cause) {
+    private static StateStoreException failure(LeaseStoreException cause) {
         return new StateStoreException(String.valueOf(cause.getMessage()), cause.getCause());
     }
 }

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.leasehold.internal.Workers;
 import io.leasehold.store.LeaseStore.CrashDetector;
+import io.leasehold.store.LeaseStoreException;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.nio.file.Files;
@@ -88,13 +89,13 @@ final class PodProcess implements CrashDetector {
                         pod,
                         api.namespace());
             }
-        } catch (ApiException e) {
+        } catch (LeaseStoreException e) {
             LOG.debug("It is not known whether others can find this process", e);
         }
     }
 
     @Override
-    public boolean hasEnded(String process, boolean overdue) throws ApiException {
+    public boolean hasEnded(String process, boolean overdue) throws LeaseStoreException {
         Matcher of = NAME.matcher(process);
         if (!overdue || !of.matches()) {
             return false;
@@ -122,13 +123,13 @@ final class PodProcess implements CrashDetector {
     }
 
     /** The very pod, where the end of a container is the end of all its processes; null otherwise. */
-    private @Nullable Pod find(String pod, String uid) throws ApiException {
+    private @Nullable Pod find(String pod, String uid) throws LeaseStoreException {
         Pod found;
         try {
             found = new ApiObject<>(
                             api, api.client().resources(Pod.class).inNamespace(api.namespace()), "", "pods", pod)
                     .get();
-        } catch (ApiException e) {
+        } catch (LeaseStoreException e) {
             if (e.getCause() instanceof KubernetesClientException failure
                     && failure.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {
                 refuse(e);
@@ -143,7 +144,7 @@ final class PodProcess implements CrashDetector {
         return isAlone ? found : null;
     }
 
-    private synchronized void refuse(ApiException cause) {
+    private synchronized void refuse(LeaseStoreException cause) {
         if (!refused) {
             refused = true;
             LOG.warn(

@@ -45,6 +45,7 @@ final class LeaseSeat implements Seat, LeaseListener {
     private final int number;
     private final Partitions.Stores stores;
     private final LeaderLease lease;
+    private boolean goesLast;
     private final Owner owner;
     private volatile @Nullable LeaseTerm term;
 
@@ -114,7 +115,11 @@ final class LeaseSeat implements Seat, LeaseListener {
     }
 
     @Override
-    public void contend() {
+    public void contend(boolean othersFirst) {
+        if (othersFirst != goesLast) {
+            goesLast = othersFirst;
+            lease.letOthersGoFirst(othersFirst);
+        }
         lease.start();
     }
 

@@ -184,7 +184,7 @@ public final class Partition {
         }
         try {
             if (!isEnding()) {
-                action.accept(this);
+                state.fenceAll(() -> action.accept(this));
             }
         } finally {
             uses.leave();

@@ -57,6 +57,11 @@ final class PartitionState implements LeaderState, Transactions.TermState {
         }
     }
 
+    /** Does work for this partition. */
+    void fenceAll(Runnable work) {
+        transactions.fenceAll(this, work);
+    }
+
     @Override
     public long epoch() {
         return partition.epoch();

@@ -78,7 +78,7 @@ public final class Partitions implements AutoCloseable {
      * @param free how many no instance has; they are taken over soon
      * @param moved how many this instance has given to others since the start
      * @param instances the numbers of the partitions that each instance has, by an id that begins with the holder prefix
-     * @param failure why the others haven't been seen for a while; null if they can be
+     * @param failure why the partitions haven't been shared with the others for a while; null if they are
      */
     public record Status(
             int total,
@@ -98,6 +98,7 @@ public final class Partitions implements AutoCloseable {
     private Transactions transactions = Transactions.NONE;
     private Supplier<String> note = () -> "";
     private Logger log = LOG;
+    private boolean isHint;
     private volatile @Nullable Spread spread;
     /** The partitions that the last look has found here, and those that the log tells of. */
     private List<Integer> seen = List.of();
@@ -174,9 +175,13 @@ public final class Partitions implements AutoCloseable {
         return now == null ? Map.of() : now.notes();
     }
 
-    /** Stops logging who has what, from the next start on. For partitions that are a part of something which logs that itself. */
-    public synchronized void logWarningsOnly() {
+    /**
+     * Makes the partitions a mere hint for the instances, from the next start on: who has what is not logged, and other
+     * instances may count with another number of partitions.
+     */
+    public synchronized void useAsHint() {
         log = NOPLogger.NOP_LOGGER;
+        isHint = true;
     }
 
     /**
@@ -200,20 +205,30 @@ public final class Partitions implements AutoCloseable {
         Spread started = new Spread(
                 settings.name(),
                 count,
+                isHint ? 0 : count,
                 () -> new SeatState.Member(id, weight, said.get()),
                 (number, own) -> seat(number, own, prepare, known),
                 handler,
                 Workers.SHARED,
                 known,
                 this::lookSoon);
+        Spread before = spread;
+        if (before != null) {
+            started.continueFrom(before);
+        }
         spread = started;
         Thread thread = Workers.daemons("lease-partitions").newThread(() -> Workers.repeat(() -> round(started)));
+        log.info("{}: {} shares {} partitions with the other instances", settings.name(), id, count);
         looking = thread;
         seen = List.of();
         told = List.of();
         failures = 0;
-        log.info("{}: {} shares {} partitions with the other instances", settings.name(), id, count);
-        thread.start();
+        try {
+            thread.start();
+        } catch (OutOfMemoryError e) {
+            looking = null;
+            throw e;
+        }
     }
 
     /** As long as a holder's id, and as unlike any other. */
@@ -245,7 +260,7 @@ public final class Partitions implements AutoCloseable {
                 tellWhatIsHeld(started.held());
             }
             if (failures >= LOOKS_BEFORE_WARNING) {
-                LOG.info("{}: the other instances can be seen again", settings.name());
+                LOG.info("{}: the partitions are shared with the other instances again", settings.name());
             }
             failures = 0;
             failure = null;
@@ -255,11 +270,11 @@ public final class Partitions implements AutoCloseable {
             }
             if (failures == LOOKS_BEFORE_WARNING) {
                 LOG.warn(
-                        "{}: can't see the other instances; going on as before, and retrying. {}",
+                        "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
                         settings.name(),
                         failure);
             }
-            LOG.debug("{}: the other instances could not be seen", settings.name(), e);
+            LOG.debug("{}: the partitions could not be shared", settings.name(), e);
         }
         if (looking == Thread.currentThread()) {
             LockSupport.parkNanos(this, restNs);
@@ -340,9 +355,18 @@ public final class Partitions implements AutoCloseable {
         now.seats().close();
         join(thread);
         CompletableFuture.allOf(now.seats().all().stream()
-                        .map(seat -> CompletableFuture.runAsync(seat::leave, Workers.SHARED))
+                        .map(seat -> CompletableFuture.runAsync(seat::leave, Partitions::run))
                         .toArray(CompletableFuture<?>[]::new))
                 .join();
+    }
+
+    /** Runs a task on a worker, or on this thread if no worker can be started. */
+    private static void run(Runnable task) {
+        try {
+            Workers.SHARED.execute(task);
+        } catch (OutOfMemoryError e) {
+            task.run();
+        }
     }
 
     /** A look may hang in a store. An interrupt ends the wait, not the closing. */

@@ -23,8 +23,12 @@ interface Seat {
     /** A text that changes with each renewal. */
     String pulse();
 
-    /** Stands by for the seat, or goes on to. */
-    void contend();
+    /**
+     * Stands by for the seat, or goes on to.
+     *
+     * @param othersFirst whether it is left to others if they want it
+     */
+    void contend(boolean othersFirst);
 
     /** Gives the seat up, and stands by for it no longer. */
     void leave();

@@ -12,12 +12,19 @@ import org.jspecify.annotations.Nullable;
  * What the holders of a seat have committed.
  *
  * @param member the instance whose seat it is; null if it is free
+ * @param partitions with how many that instance is configured; 0 if others may have another number
  * @param turns the newest turn that the seat has written for each partition it ever had
  * @param givesTo the seats that are about to get partitions from this one
  * @param entries everything, the applications' entries included
  */
-record SeatState(@Nullable Member member, Map<Integer, Turn> turns, Set<Integer> givesTo, Map<String, String> entries) {
+record SeatState(
+        @Nullable Member member,
+        int partitions,
+        Map<Integer, Turn> turns,
+        Set<Integer> givesTo,
+        Map<String, String> entries) {
     static final String MEMBER = "member";
+    static final String PARTITIONS = "partitions";
     static final String GIVES_TO = "gives-to";
     private static final String TURN = "turn.";
     private static final String ENTRY = "partition.";
@@ -46,7 +53,11 @@ record SeatState(@Nullable Member member, Map<Integer, Turn> turns, Set<Integer>
                 }
             });
             return new SeatState(
-                    member == null ? null : member(member), turns, seats(entries.getOrDefault(GIVES_TO, "")), entries);
+                    member == null ? null : member(member),
+                    Integer.parseInt(entries.getOrDefault(PARTITIONS, "0")),
+                    turns,
+                    seats(entries.getOrDefault(GIVES_TO, "")),
+                    entries);
         } catch (IndexOutOfBoundsException | NumberFormatException e) {
             throw new StateStoreException(
                     "The state of a seat cannot be understood: somebody else has changed it. Restore it from a backup.",

@@ -57,9 +57,13 @@ final class Seats {
         closed = true;
     }
 
-    private synchronized void contend(Seat seat) {
+    private void contend(Seat seat) {
+        contend(seat, false);
+    }
+
+    private synchronized void contend(Seat seat, boolean othersFirst) {
         if (!closed) {
-            seat.contend();
+            seat.contend(othersFirst);
         }
     }
 
@@ -122,11 +126,11 @@ final class Seats {
         }
     }
 
-    /** Stands by for each seat that is known to be somebody's. */
-    void standBy(View view) {
+    /** Stands by for each seat that is known to be somebody's, before others or after them. */
+    void standBy(View view, boolean othersFirst) {
         all.subList(0, view.seats()).stream()
                 .filter(seat -> !view.isFree(seat.number()))
-                .forEach(this::contend);
+                .forEach(seat -> contend(seat, othersFirst));
     }
 
     /** Contends for what this instance should hold or stand by for, and leaves the rest. */

@@ -19,6 +19,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +54,7 @@ final class Spread {
 
     private final String name;
     private final int count;
+    private final int toldCount;
     private final Supplier<Member> newestSelf;
     private final Seats seats;
     private final Partitions.Handler handler;
@@ -65,15 +68,22 @@ final class Spread {
     private List<Turn> turns = List.of();
     private int looksUnchanged;
 
+    /** The number of partitions that another instance was configured with when all could be seen, if it differs; otherwise 0. */
+    private int otherCount;
+
     /** How many looks have passed since a partition came, though some are expected. */
     private int looksInVain;
 
     private final Pulses pulses = new Pulses();
     private volatile Seen seen;
 
+    /**
+     * @param toldCount what the others have to agree on: the count, or 0 if theirs may differ
+     */
     Spread(
             String name,
             int count,
+            int toldCount,
             Supplier<Member> self,
             Seats.Opener opener,
             Partitions.Handler handler,
@@ -82,6 +92,7 @@ final class Spread {
             Runnable lookSoon) {
         this.name = name;
         this.count = count;
+        this.toldCount = toldCount;
         this.newestSelf = self;
         this.self = self.get();
         this.handler = handler;
@@ -101,6 +112,11 @@ final class Spread {
         });
     }
 
+    /** Work that hadn't stopped when this instance was closed has to stop before it begins again. */
+    void continueFrom(Spread before) {
+        here.putAll(before.here);
+    }
+
     Seats seats() {
         return seats;
     }
@@ -114,7 +130,10 @@ final class Spread {
 
     Partitions.Status status(@Nullable String failure) {
         Seen last = seen;
-        return new Partitions.Status(count, held().size(), last.share, last.free, moved.get(), last.instances, failure);
+        int held = held().size();
+        // Others may have taken over what this instance had.
+        int share = failure == null ? last.share : held;
+        return new Partitions.Status(count, held, share, last.free, moved.get(), last.instances, failure);
     }
 
     Map<String, String> notes() {
@@ -130,9 +149,18 @@ final class Spread {
         Map<Integer, Seat.Term> terms = new HashMap<>();
         List<RuntimeException> failures = new ArrayList<>();
         View view = new View(seats.read(terms, failures), count);
+        if (failures.isEmpty()) {
+            otherCount = view.otherCount(terms.keySet());
+        }
+        if (otherCount != 0) {
+            failures.add(new IllegalStateException("Another instance is configured with " + otherCount
+                    + " partitions, and this one with " + count + ". This instance begins no more partitions until it"
+                    + " has taken over from the other one."));
+        }
         for (Map.Entry<Integer, Seat.Term> own : terms.entrySet()) {
             try {
-                take(view, own.getKey(), own.getValue(), known, !failures.isEmpty());
+                List<Integer> due = otherCount == 0 ? due(view, own.getKey(), known) : List.of();
+                take(view, own.getKey(), own.getValue(), due, !failures.isEmpty());
             } catch (RuntimeException e) {
                 failures.add(e);
             }
@@ -140,7 +168,7 @@ final class Spread {
         here.values().forEach(partition -> follow(view, partition));
         if (!failures.isEmpty()) {
             // What is here goes on; nothing else is decided without knowing all.
-            seats.standBy(view);
+            seats.standBy(view, otherCount != 0);
             throw failures.get(0);
         }
         seats.keep(view, terms);
@@ -167,23 +195,28 @@ final class Spread {
         return over;
     }
 
-    /** Writes the next turn of each partition whose turn it is, unless its work goes on. */
-    private void take(View view, int seat, Seat.Term term, Map<Integer, Partition> known, boolean incomplete) {
+    /** The partitions whose turn it is, and whose work doesn't go on. */
+    private List<Integer> due(View view, int seat, Map<Integer, Partition> known) {
+        return IntStream.range(0, count)
+                .filter(partition -> view.turn(partition).seat() == seat && !known.containsKey(partition))
+                .boxed()
+                .toList();
+    }
+
+    /** Writes the next turn of partitions. */
+    private void take(View view, int seat, Seat.Term term, List<Integer> due, boolean incomplete) {
         Map<String, String> entries = new HashMap<>();
         Set<String> removals = new HashSet<>();
         List<Partition> taken = new ArrayList<>();
-        for (int partition = 0; partition < count; partition++) {
-            Turn turn = view.turn(partition);
-            if (turn.seat() == seat && !known.containsKey(partition)) {
-                Turn next = new Turn(turn.number() + 1, seat);
-                entries.put(SeatState.turnKey(partition), next.toString());
-                if (view.writerOf(partition) != seat) {
-                    looksInVain = 0;
-                    removals.addAll(view.seat(seat).entriesOf(partition).keySet());
-                    entries.putAll(view.seat(view.writerOf(partition)).entriesOf(partition));
-                }
-                taken.add(new Partition(name, partition, next.number(), term, transactions));
+        for (int partition : due) {
+            Turn next = new Turn(view.turn(partition).number() + 1, seat);
+            entries.put(SeatState.turnKey(partition), next.toString());
+            if (view.writerOf(partition) != seat) {
+                looksInVain = 0;
+                removals.addAll(view.seat(seat).entriesOf(partition).keySet());
+                entries.putAll(view.seat(view.writerOf(partition)).entriesOf(partition));
             }
+            taken.add(new Partition(name, partition, next.number(), term, transactions));
         }
         bringInLine(view, seat, incomplete, entries, removals);
         removals.removeAll(entries.keySet());
@@ -198,12 +231,14 @@ final class Spread {
             View view, int seat, boolean incomplete, Map<String, String> entries, Set<String> removals) {
         int main = seats.main();
         boolean needed = incomplete || !view.isEmpty(seat) || seat == main;
-        if (needed && !self.equals(view.seat(seat).member())) {
+        SeatState there = view.seat(seat);
+        if (needed && !(self.equals(there.member()) && there.partitions() == toldCount)) {
             entries.put(SeatState.MEMBER, self.toString());
-        } else if (!needed && view.seat(seat).member() != null) {
+            entries.put(SeatState.PARTITIONS, String.valueOf(toldCount));
+        } else if (!needed && there.member() != null) {
             removals.add(SeatState.MEMBER);
         }
-        if (seat != main && !view.seat(seat).givesTo().isEmpty()) {
+        if (seat != main && !there.givesTo().isEmpty()) {
             removals.add(SeatState.GIVES_TO);
         }
     }
@@ -303,18 +338,31 @@ final class Spread {
 
     /** Returns when the work of a term has stopped; throws if it may go on. */
     private void endAll(Seat.Term term) {
+        CompletableFuture<Boolean> ends = CompletableFuture.allOf(partitionsOf(term)
+                        .map(partition -> CompletableFuture.runAsync(() -> end(partition), workers))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenApply(nothing -> true);
         try {
-            CompletableFuture.allOf(here.values().stream()
-                            .filter(partition -> partition.term().equals(term))
-                            .map(partition -> CompletableFuture.runAsync(() -> end(partition), workers))
-                            .toArray(CompletableFuture<?>[]::new))
-                    .join();
+            // Looks at the term again and again while it waits.
+            while (!ends.copy()
+                    .completeOnTimeout(false, PAUSE_NS, TimeUnit.NANOSECONDS)
+                    .join()) {
+                // Work that hangs must not keep this instance from the seat for good.
+                if (!term.isHeld()) {
+                    throw new IllegalStateException("The term is over, but this work hasn't stopped: "
+                            + partitionsOf(term).toList());
+                }
+            }
         } catch (CompletionException e) {
             if (e.getCause() instanceof Error error) {
                 throw error;
             }
             throw e;
         }
+    }
+
+    private Stream<Partition> partitionsOf(Seat.Term term) {
+        return here.values().stream().filter(partition -> partition.term().equals(term));
     }
 
     /** Gives to others what is beyond the own share, once they are known to be alive, and have been told to expect it. */
@@ -353,14 +401,21 @@ final class Spread {
         return own == null || own.receiver() == Partition.NONE ? seat : own.receiver();
     }
 
-    /** From the seat with the fewest first, so that it can be given up. */
+    /**
+     * Partitions whose work hasn't begun come first, because it may be failing here. Then those of the seat with the fewest, so
+     * that the seat can be given up.
+     */
     private List<Partition> choose(int number) {
-        List<Partition> staying =
-                here.values().stream().filter(Partition::isWorkedOn).toList();
+        List<Partition> staying = here.values().stream()
+                .filter(partition -> !partition.isEnding())
+                .toList();
         Map<Object, Long> sizes = staying.stream()
                 .collect(Collectors.groupingBy(partition -> partition.term().state(), Collectors.counting()));
+        // Other threads begin work meanwhile, which must not change the order.
+        Set<Partition> begun = staying.stream().filter(Partition::isWorkedOn).collect(Collectors.toSet());
         return staying.stream()
-                .sorted(Comparator.<Partition>comparingLong(
+                .sorted(Comparator.<Partition, Boolean>comparing(begun::contains)
+                        .thenComparingLong(
                                 partition -> sizes.getOrDefault(partition.term().state(), 0L))
                         .thenComparing(Partition::number, Comparator.reverseOrder()))
                 .limit(Math.min(number, MOST_AT_ONCE))

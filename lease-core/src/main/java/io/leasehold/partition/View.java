@@ -74,6 +74,20 @@ final class View {
         return seats.get(seat).member() == null && isEmpty(seat);
     }
 
+    /** The number of partitions that another instance is configured with, if it differs from this one's; otherwise 0. */
+    int otherCount(Set<Integer> ownSeats) {
+        for (int seat = 0; seat < seats.size(); seat++) {
+            SeatState state = seats.get(seat);
+            if (state.member() != null
+                    && !ownSeats.contains(seat)
+                    && state.partitions() != 0
+                    && state.partitions() != newest.length) {
+                return state.partitions();
+            }
+        }
+        return 0;
+    }
+
     /** How many partitions are at free seats. */
     int unheld() {
         int unheld = 0;

@@ -24,11 +24,16 @@ import org.jspecify.annotations.Nullable;
 final class RedisLink<C extends StatefulConnection<?, ?>> {
     private final Supplier<ConnectionFuture<C>> connecting;
     private final Duration timeout;
+    private final Runnable onDrop;
     private @Nullable ConnectionFuture<C> current;
 
-    RedisLink(Supplier<ConnectionFuture<C>> connecting, Duration timeout) {
+    /**
+     * @param onDrop called when a connection is given up
+     */
+    RedisLink(Supplier<ConnectionFuture<C>> connecting, Duration timeout, Runnable onDrop) {
         this.connecting = connecting;
         this.timeout = timeout;
+        this.onDrop = onDrop;
     }
 
     /** Sends one command and waits for its answer. */
@@ -55,7 +60,10 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
     /** The connection, which may still be being made; a new one where it was lost. Returns at once. */
     synchronized ConnectionFuture<C> connect() throws RedisFailure {
         try {
-            if (current == null || isOver(current)) {
+            if (current != null && isOver(current)) {
+                drop(current);
+            }
+            if (current == null) {
                 current = connecting.get();
             }
             return current;
@@ -90,10 +98,18 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
         }
     }
 
+    /** Gives up the connection, if there is one. */
+    synchronized void drop() {
+        if (current != null) {
+            drop(current);
+        }
+    }
+
     /** Closes the connection, also one that is still being made. */
     private synchronized void drop(ConnectionFuture<C> connection) {
         if (current == connection) {
             current = null;
+            onDrop.run();
         }
         Future<Void> unusedEnd = connection.thenAccept(made -> {
             Future<Void> unused = made.closeAsync();

@@ -27,7 +27,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
 
     RedisNotices(
             Supplier<ConnectionFuture<StatefulRedisPubSubConnection<String, String>>> connecting, Duration timeout) {
-        link = new RedisLink<>(() -> connecting.get().thenApply(this::subscribeAgain), timeout);
+        link = new RedisLink<>(() -> connecting.get().thenApply(this::subscribeAgain), timeout, () -> {});
     }
 
     private final class Watch implements Closeable {
@@ -66,6 +66,11 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
         } catch (RedisFailure e) {
             LOG.debug("No connection for notices can be made; it is tried again after the next look", e);
         }
+    }
+
+    /** Gives up the connection, until {@link #keep()}. */
+    void drop() {
+        link.drop();
     }
 
     private synchronized RedisFuture<Void> begin(

@@ -23,8 +23,6 @@ enum RedisRefusal {
     MASTERDOWN("This server is a replica without its master: connect to the master, or name the sentinels.", true),
     /** Reading its data. */
     LOADING("The server is reading its data and answers when it has.", false),
-    /** Out of memory. */
-    OOM("The server has no memory left for writes: raise its maxmemory, or give it fewer keys.", false),
     /** Out of disk. */
     MISCONF("The server cannot save its data, and takes no writes until it can: look at its disk and its log.", false),
     /** Too few replicas. */

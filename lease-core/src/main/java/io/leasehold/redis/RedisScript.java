@@ -14,15 +14,16 @@ record RedisScript(String text, String digest) {
     /**
      * Replaces the lease, and tells whoever watches. Fields beside the epoch and the record, and their values, come last. A
      * notice is a hint: where the user may not publish, the write counts all the same. An expiry that somebody set is taken
-     * off, because a lease that vanishes looks like one that was lost.
+     * off, because a lease that vanishes looks like one that was lost. PERSIST comes first, because a server whose memory is
+     * full refuses HSET only as the first write of a script.
      */
     static final RedisScript WRITE_LEASE = of("""
             if (redis.call('HGET', KEYS[1], 'epoch') or '') ~= ARGV[1]
                 or (redis.call('HGET', KEYS[1], 'record') or '') ~= ARGV[2] then
               return 0
             end
-            redis.call('HSET', KEYS[1], 'epoch', ARGV[3], 'record', ARGV[4], unpack(ARGV, 6))
             redis.call('PERSIST', KEYS[1])
+            redis.call('HSET', KEYS[1], 'epoch', ARGV[3], 'record', ARGV[4], unpack(ARGV, 6))
             redis.pcall('PUBLISH', ARGV[5], ARGV[3])
             return 1
             """);

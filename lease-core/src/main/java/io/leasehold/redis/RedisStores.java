@@ -5,6 +5,7 @@ import io.leasehold.store.ConditionalLeaseStore;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.SocketOptions;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.codec.StringCodec;
@@ -76,8 +77,10 @@ public final class RedisStores implements AutoCloseable {
         this.resources = resources;
         this.client = RedisClient.create(resources);
         this.client.setOptions(clientOptions);
-        this.link = new RedisLink<>(() -> client.connectAsync(ByteArrayCodec.INSTANCE, this.uri), options.timeout());
         this.notices = new RedisNotices(() -> client.connectPubSubAsync(StringCodec.UTF8, this.uri), options.timeout());
+        // A server that is gone is not noticed by a connection that only waits for notices.
+        this.link = new RedisLink<>(
+                () -> client.connectAsync(ByteArrayCodec.INSTANCE, this.uri), options.timeout(), notices::drop);
     }
 
     /**
@@ -104,10 +107,14 @@ public final class RedisStores implements AutoCloseable {
             RedisURI uri, RedisStores.Options options, ClientOptions base, ClientResources.Builder resources) {
         // A command is sent once, on the connection that it was meant for, or not at all. Lettuce would also log each
         // attempt.
+        SocketOptions sockets = base.getSocketOptions();
         ClientOptions once = base.mutate()
                 .autoReconnect(false)
                 .disconnectedBehavior(ClientOptions.DisconnectedBehavior.REJECT_COMMANDS)
-                .socketOptions(base.getSocketOptions().mutate().keepAlive(true).build())
+                .socketOptions(
+                        sockets.isKeepAlive()
+                                ? sockets
+                                : sockets.mutate().keepAlive(true).build())
                 .build();
         return new RedisStores(
                 uri,

@@ -37,6 +37,7 @@ final class ConditionalSession implements StateSession {
     private final Deque<Step> steps = new ArrayDeque<>();
 
     private volatile StateRecord last;
+    private volatile boolean setBack;
     private long sequence;
 
     ConditionalSession(ConditionalStateStore store, StateRecord opened) {
@@ -51,9 +52,10 @@ final class ConditionalSession implements StateSession {
         return last.entries();
     }
 
+    /** None once the database has gone back: the next term has to accept what is there. */
     @Override
     public StateVersion version() {
-        return last.version();
+        return setBack ? StateVersion.NONE : last.version();
     }
 
     @Override
@@ -135,7 +137,8 @@ final class ConditionalSession implements StateSession {
     }
 
     /**
-     * False where the state is gone, or has gone back to an older one.
+     * False where the state is gone or set back, and has to be written again. A database that has gone back keeps the older
+     * state, because it has also lost the work that was committed since.
      *
      * @param known what was acknowledged last before the state was read
      */
@@ -145,7 +148,18 @@ final class ConditionalSession implements StateSession {
             if (isKnown(found, known)) {
                 return true;
             }
-            if (found.version().compareTo(known.version()) >= 0) {
+            boolean older = found.version().compareTo(known.version()) < 0;
+            if (older && store.database() != null && !setBack) {
+                setBack = true;
+                LOG.warn(
+                        "The state at {} is back at {}, though epoch {} had written {}. The database has lost its last writes, so"
+                                + " this term ends, and the next one begins with what is there",
+                        store.location(),
+                        found.version(),
+                        opened.epoch(),
+                        known.version());
+            }
+            if (!older || setBack) {
                 throw new StateFenceException(store.location(), opened.epoch());
             }
         }
@@ -169,10 +183,11 @@ final class ConditionalSession implements StateSession {
     private synchronized boolean isKnown(StateRecord found, StateRecord known) {
         return found.equals(known)
                 || found.equals(last)
-                || Objects.equals(
-                        unsettled.get(found.sequence()), found.entries().hashCode())
                 || (found.sequence() > known.sequence()
-                        && steps.stream().anyMatch(step -> step.own() == found.sequence()));
+                        && (Objects.equals(
+                                        unsettled.get(found.sequence()),
+                                        found.entries().hashCode())
+                                || steps.stream().anyMatch(step -> step.own() == found.sequence())));
     }
 
     @Override
@@ -236,7 +251,7 @@ final class ConditionalSession implements StateSession {
             requireTerm(found);
         }
         return new StateStoreException("The state at " + store.location()
-                + " was deleted or set back. Its leader writes it again with the next renewal; until then no transaction can"
+                + " was deleted or set back. Its leader looks at it with the next renewal; until then no transaction can"
                 + " include it.");
     }
 

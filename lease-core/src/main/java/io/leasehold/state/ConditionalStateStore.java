@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * entries that it changes. So opening an epoch, which is such a write, refuses every write of an older one, and a write that
  * arrives late replaces no later one. A refused write of the holder of the highest epoch finds its own earlier write, whose
  * outcome was unknown, or a state that was deleted or set back under it: it then writes the whole state again on the condition
- * of what was found. What somebody else changed is never replaced.
+ * of what was found. What somebody else changed is never replaced. Neither is the older state of a database that has gone
+ * back, because it has also lost the work that was committed since.
  */
 public abstract class ConditionalStateStore implements StateStore {
     /** A holder that was succeeded may commit without a pause until it is sealed; each of its commits can come first. */
@@ -67,6 +68,10 @@ public abstract class ConditionalStateStore implements StateStore {
         seen = null;
         for (int attempt = 0; attempt < OPEN_ATTEMPTS; attempt++) {
             StateRecord found = attempt == 0 && known != null ? known : read();
+            if (known != null && (found == null || found.version().compareTo(known.version()) < 0)) {
+                throw new StateStoreException(
+                        "The state at " + location() + " was deleted or set back while epoch " + epoch + " opened it");
+            }
             if (found != null) {
                 requireOwn(found, epoch, holder, leaseId);
             }

@@ -35,7 +35,7 @@ public class StateFenceException extends RuntimeException {
      * @param epoch the epoch of the writer that was refused
      */
     public StateFenceException(String location, long epoch) {
-        super("The state at " + location + " was changed by somebody else after its leader, epoch " + epoch
+        super("The state at " + location + " was changed or set back after its leader, epoch " + epoch
                 + ", had written it. The change is kept: this term ends, and the next one begins with it.");
         this.foundEpoch = epoch;
         this.foreignChange = true;

@@ -45,6 +45,17 @@ public interface Transactions {
      */
     Map<String, String> entries(TermState state);
 
+    /**
+     * Runs work that only the holder of a state may do. Its transactions are fenced where possible, even without a commit of the
+     * state.
+     *
+     * @param state the state
+     * @param work done before this returns
+     */
+    default void fenceAll(TermState state, Runnable work) {
+        work.run();
+    }
+
     /** The state of one term, as a transaction sees it. */
     interface TermState {
 

@@ -62,7 +62,8 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
                 throw new LeaseStoreException("The lease at " + location() + " names epoch " + found.epoch()
                         + ", which no term can have yet; epoch " + next.epoch() + " was not written");
             }
-            if (next.equals(found.record())) {
+            // A server may show what a failover would lose. Only another write proves that the first one lasts.
+            if (next.equals(found.record()) && (unanswered == null || write(found, next) != null)) {
                 return WriteOutcome.CONFIRMED;
             }
             if (unanswered != null) {

@@ -61,7 +61,12 @@ class CheckCommandTest {
 
     private static void requireFail(Path path, String remedy) throws Exception {
         Result result = run("check", path.toString());
-        assertThat(result.lines()).hasSizeLessThan(3).last().asString().startsWith("fail").contains(remedy);
+        assertThat(result.lines())
+                .hasSizeLessThan(3)
+                .last()
+                .asString()
+                .startsWith("fail")
+                .contains(remedy);
         assertThat(result.status()).isEqualTo(1);
     }
 

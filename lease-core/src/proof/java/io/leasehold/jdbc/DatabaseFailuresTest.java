@@ -1,8 +1,5 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.memory.MemoryStores;
-import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseStore;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,12 +10,15 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseSettings;
+import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
-import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.WriteOutcome;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -183,7 +183,8 @@ class DatabaseFailuresTest {
         database.execute(
                 database.statements(ownTables.leaseTable(), ownTables.stateTable())[0].replace("bigint", "varchar(20)"),
                 "insert into " + ownTables.leaseTable()
-                        + " (name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms) values ('" + name
+                        + " (name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms) values ('"
+                        + name
                         + "', '1.0', '0', 'a', 'b', 'PT30S', '2026-01-01T00:00:00Z', 'false', '', '', '')");
         try (LeaseStore store = new JdbcStores(database.pool(), ownTables).lease(name)) {
             assertThatThrownBy(store::read)
@@ -196,8 +197,11 @@ class DatabaseFailuresTest {
     @Test
     void aRowThatIsDeletedUnderItsHolderIsWrittenAgainAndItsEpochIsNotRepeated() throws Exception {
         TestDatabase database = TestDatabase.H2_MEMORY;
-        LeaseSettings settings =
-                LeaseSettings.builder(name).ttl(TTL).drainTimeout(Duration.ZERO).build();
+        Duration ttl = Duration.ofSeconds(8);
+        LeaseSettings settings = LeaseSettings.builder(name)
+                .ttl(ttl)
+                .renewInterval(Duration.ofMillis(200))
+                .build();
         StateStore states = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).state(name);
         try (LeaseStore store = open(database)) {
             try (LeaderLease lease = new LeaderLease(settings, store, states)) {
@@ -212,7 +216,7 @@ class DatabaseFailuresTest {
             database.execute("delete from lease where name = '" + name + "'");
             try (LeaderLease next = new LeaderLease(settings, store, states)) {
                 next.start();
-                await().atMost(TTL.multipliedBy(4)).until(next::isHeld);
+                await().atMost(ttl.multipliedBy(4)).until(next::isHeld);
                 assertThat(next.requireEpoch()).isEqualTo(2);
             }
         }
@@ -254,7 +258,8 @@ class DatabaseFailuresTest {
         for (String other : List.of(name + "a", name + "A", name + "\u00e1", name + "a\u0301", name + "a ")) {
             try (LeaseStore store = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).lease(other)) {
                 write(store, claim(other, 1));
-                new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).state(other)
+                new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS)
+                        .state(other)
                         .open(1, other, store.location());
             }
         }

@@ -1,9 +1,9 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseStore;
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.NetworkFaultsContract;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 
 /** A database behind a network that loses and delays. */

@@ -1,7 +1,5 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseStore;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,8 +12,10 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.LogCapture;
+import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.lang.reflect.Proxy;
@@ -289,10 +289,7 @@ class DatabasePoolTest {
                 LeaseStore store = stores.lease(name)) {
             store.check();
             stores.state(name).check();
-            assertThat(log.warnings())
-                    .singleElement()
-                    .asString()
-                    .contains(warning);
+            assertThat(log.warnings()).singleElement().asString().contains(warning);
         }
     }
 }

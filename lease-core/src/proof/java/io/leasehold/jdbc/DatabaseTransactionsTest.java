@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import org.jspecify.annotations.Nullable;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
@@ -23,8 +22,16 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -122,6 +129,43 @@ class DatabaseTransactionsTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+    void fencesThatOverlapForEverKeepNoCheckpointFromBeingWritten(TestDatabase database) throws Exception {
+        StateSession session = states(database).open(1, "a", "lease");
+        AtomicBoolean over = new AtomicBoolean();
+        List<CompletableFuture<Void>> fencing = new ArrayList<>();
+        ExecutorService threads = Executors.newCachedThreadPool();
+        for (int i = 0; i < 16; i++) {
+            fencing.add(CompletableFuture.runAsync(() -> fenceAgainAndAgain(database, session, over), threads));
+        }
+        try {
+            for (int i = 1; i <= 20; i++) {
+                Map<String, String> next = Map.of("orders", String.valueOf(i));
+                session.write(before -> next);
+                assertThat(session.entries()).isEqualTo(next);
+            }
+        } finally {
+            over.set(true);
+            CompletableFuture.allOf(fencing.toArray(CompletableFuture<?>[]::new))
+                    .join();
+            threads.shutdown();
+        }
+    }
+
+    private static void fenceAgainAndAgain(TestDatabase database, StateSession session, AtomicBoolean over) {
+        try (Connection transaction = begin(database)) {
+            while (!over.get()) {
+                StateSession.Joined joined = session.join(transaction, LIMIT, null);
+                TimeUnit.MILLISECONDS.sleep(3);
+                transaction.commit();
+                assertThat(joined.ended(true)).isTrue();
+            }
+        } catch (SQLException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
     /** A lease whose holder hears nothing of it any more, as one that is frozen or cut off. */
     private static final class Freezing extends ConditionalLeaseStore {
         private final LeaseStore store;
@@ -192,16 +236,17 @@ class DatabaseTransactionsTest {
         StateSession session = states(TestDatabase.MARIADB).open(1, "a", "lease");
         try (Connection transaction = begin(TestDatabase.MARIADB);
                 Statement statement = transaction.createStatement()) {
-            statement.execute("set idle_transaction_timeout = 77");
+            statement.execute("set idle_transaction_timeout = 77, idle_write_transaction_timeout = 78");
             StateSession other = states(TestDatabase.MARIADB, name + "-other").open(1, "a", "lease");
             StateSession.Joined joined = session.join(transaction, LIMIT, onlyFenced ? null : before -> before);
             StateSession.Joined second = other.join(transaction, LIMIT, onlyFenced ? null : before -> before);
             transaction.commit();
             assertThat(joined.ended(true)).isTrue();
             assertThat(second.ended(true)).isTrue();
-            try (ResultSet result = statement.executeQuery("select @@idle_transaction_timeout")) {
+            try (ResultSet result = statement.executeQuery("select concat(@@idle_transaction_timeout, ' ',"
+                    + " @@idle_write_transaction_timeout, ' ', @@idle_readonly_transaction_timeout)")) {
                 assertThat(result.next()).isTrue();
-                assertThat(result.getInt(1)).isEqualTo(77);
+                assertThat(result.getString(1)).isEqualTo("77 78 0");
             }
             transaction.rollback();
         }

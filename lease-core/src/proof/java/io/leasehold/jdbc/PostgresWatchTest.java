@@ -1,6 +1,5 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.store.LeaseStore;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.released;
 import static io.leasehold.store.LeaseRecords.renewed;
@@ -13,6 +12,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.file.LogCapture;
 import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
 import java.time.Duration;
@@ -105,8 +105,8 @@ class PostgresWatchTest {
 
     @Test
     void anotherLeaseIsNotTold() throws Exception {
-        LeaseStore other =
-                new JdbcStores(TestDatabase.POSTGRESQL.pool(), JdbcStores.Options.DEFAULTS).lease(TestDatabase.newName());
+        LeaseStore other = new JdbcStores(TestDatabase.POSTGRESQL.pool(), JdbcStores.Options.DEFAULTS)
+                .lease(TestDatabase.newName());
         try (other;
                 Closeable others = listening(other, new AtomicInteger());
                 Closeable watch = listening(standby, notices)) {

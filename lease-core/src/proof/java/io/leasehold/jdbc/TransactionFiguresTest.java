@@ -1,7 +1,5 @@
 package io.leasehold.jdbc;
 
-import java.util.Objects;
-import java.util.EnumMap;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.state.StateSession;
@@ -11,8 +9,10 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -53,8 +53,9 @@ class TransactionFiguresTest {
                 }
                 statement.execute("create table work (id bigserial primary key, name text)");
             }
-            StateSession session =
-                    new JdbcStores(pool, JdbcStores.Options.DEFAULTS).state("orders").open(1, "a", "lease");
+            StateSession session = new JdbcStores(pool, JdbcStores.Options.DEFAULTS)
+                    .state("orders")
+                    .open(1, "a", "lease");
             for (int threads : new int[] {1, 16}) {
                 Map<Kind, Long> sums = new EnumMap<>(Kind.class);
                 for (int round = -WARM_UP; round < ROUNDS; round++) {
@@ -67,10 +68,7 @@ class TransactionFiguresTest {
                 sums.forEach((kind, sum) -> {
                     System.out.printf(
                             "%2d threads, %-10s %6d transactions a second, %3d %%%n",
-                            threads,
-                            kind,
-                            sum * 1000 / ROUNDS / ROUND.toMillis(),
-                            100 * sum / plain);
+                            threads, kind, sum * 1000 / ROUNDS / ROUND.toMillis(), 100 * sum / plain);
                 });
             }
         }

@@ -1,8 +1,5 @@
 package io.leasehold.kubernetes;
 
-import io.leasehold.store.LeaseWrites;
-import io.leasehold.state.ConditionalStateStore;
-import io.leasehold.store.ConditionalLeaseStore;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,11 +17,14 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.leasehold.kubernetes.MockApiServer.Fault;
 import io.leasehold.kubernetes.MockApiServer.Request;
+import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.LeaseWrites;
 import io.leasehold.store.WriteOutcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -296,7 +296,8 @@ class KubernetesAnswersTest {
         assertThatThrownBy(store::read).isInstanceOf(LeaseStoreException.class);
         api.faultsOver();
         api.fault(request -> true, refusal(code, header));
-        for (ThrowingCallable call : List.<ThrowingCallable>of(store::read, () -> LeaseWrites.write(store, own, renewed(first)))) {
+        for (ThrowingCallable call :
+                List.<ThrowingCallable>of(store::read, () -> LeaseWrites.write(store, own, renewed(first)))) {
             assertThat(catchThrowableOfType(LeaseStoreException.class, call).retryAfter())
                     .isEqualTo(told);
         }
@@ -330,7 +331,8 @@ class KubernetesAnswersTest {
     @Test
     void aWriteThatTheServerCarriesOutLateChangesNothing() throws Exception {
         LeaseSnapshot free = store.read();
-        MockResponse created = late("POST", () -> LeaseWrites.write(store, free, claim("b", 1)), () -> held(claim("a", 1)));
+        MockResponse created =
+                late("POST", () -> LeaseWrites.write(store, free, claim("b", 1)), () -> held(claim("a", 1)));
         assertThat(created.code()).isEqualTo(409);
         LeaseSnapshot own = store.read();
         LeaseRecord first = Objects.requireNonNull(own.record());

@@ -1,11 +1,11 @@
 package io.leasehold.kubernetes;
 
-import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseStore;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.leasehold.NetworkFaultsContract;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -1,6 +1,5 @@
 package io.leasehold.kubernetes;
 
-import io.leasehold.store.LeaseStore;
 import static io.leasehold.store.LeaseRecords.claim;
 import static org.assertj.core.api.Assertions.as;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,8 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.leasehold.kubernetes.MockApiServer.Request;
 import io.leasehold.state.StateStoreException;
-import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;

@@ -1,6 +1,5 @@
 package io.leasehold.kubernetes;
 
-import io.leasehold.store.LeaseStore;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +15,7 @@ import io.leasehold.faults.FaultProxy;
 import io.leasehold.kubernetes.MockApiServer.Fault;
 import io.leasehold.kubernetes.MockApiServer.Request;
 import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.leasehold.file.LogCapture;
 import io.leasehold.kubernetes.MockApiServer.Request;
+import io.leasehold.store.LeaseStoreException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,8 +70,7 @@ class PodProcessTest {
     }
 
     private PodProcess process() {
-        return new PodProcess(
-                api.connect(new KubernetesStores.Options(null, Duration.ofSeconds(10))), root);
+        return new PodProcess(api.connect(new KubernetesStores.Options(null, Duration.ofSeconds(10))), root);
     }
 
     private static String mount(String file) {
@@ -199,7 +199,7 @@ class PodProcessTest {
     @Test
     void aFailedRequestIsNotCertain() {
         answer(500, "{}");
-        assertThatThrownBy(this::hasEnded).isInstanceOf(ApiException.class);
+        assertThatThrownBy(this::hasEnded).isInstanceOf(LeaseStoreException.class);
     }
 
     @Test
@@ -212,7 +212,9 @@ class PodProcessTest {
     @Test
     void aProcessThatWasRestoredInAnotherContainerHasAnotherName() throws Exception {
         String before = Files.readString(root.resolve("proc/self/mountinfo"));
-        write("proc/self/mountinfo", before.replaceAll("/[^/ ]+ /dev/termination-log", "/restored /dev/termination-log"));
+        write(
+                "proc/self/mountinfo",
+                before.replaceAll("/[^/ ]+ /dev/termination-log", "/restored /dev/termination-log"));
         assertThat(leader.process()).isNotEqualTo(process);
     }
 

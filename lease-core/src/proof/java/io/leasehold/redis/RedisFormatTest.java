@@ -140,7 +140,8 @@ class RedisFormatTest {
     void aStateThatIsDamagedOrIncompleteIsRefused() {
         RedisStateStore store = handles.state();
         store.open(7, "a", "lease-1").write(Map.of("secret", "17"));
-        for (String version : new String[] {"", "7/1", "x/1/a", "07/1/a", "0/1/a", "7/-1/a", "9223372036854775808/1/a"}) {
+        for (String version :
+                new String[] {"", "7/1", "x/1/a", "07/1/a", "0/1/a", "7/-1/a", "9223372036854775808/1/a"}) {
             redis("HSET", handles.stateKey(), "version", version);
             refuses(store, "field version");
         }
@@ -216,7 +217,8 @@ class RedisFormatTest {
         try (RedisStores stores = RedisStores.to(sentinels, RedisStores.Options.DEFAULTS)) {
             assertThat(stores.location()).isEqualTo("redis-sentinel://one:26379,two:26379/main/0");
         }
-        try (RedisStores stores = RedisStores.to(RedisURI.create("redis-socket:///run/redis.sock"), RedisStores.Options.DEFAULTS)) {
+        try (RedisStores stores =
+                RedisStores.to(RedisURI.create("redis-socket:///run/redis.sock"), RedisStores.Options.DEFAULTS)) {
             assertThat(stores.location()).isEqualTo("redis-socket:///run/redis.sock/0");
         }
     }

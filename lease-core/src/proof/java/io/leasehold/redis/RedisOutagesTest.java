@@ -1,6 +1,5 @@
 package io.leasehold.redis;
 
-import io.leasehold.memory.MemoryStores;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.LogCapture;
+import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
@@ -181,9 +181,10 @@ class RedisOutagesTest {
     @Test
     void aHolderWritesItsTermAgainWhereAServerForgotItForAShortTime() {
         StateStore state = MemoryStores.state();
-        LeaderLease a = contender("a", state);
+        Duration ttl = TTL.multipliedBy(5);
+        LeaderLease a = contender("a", ttl, state);
         awaitHeld(a);
-        LeaderLease b = contender("b", state);
+        LeaderLease b = contender("b", ttl, state);
         server.close();
         await().pollDelay(TTL.dividedBy(6)).until(() -> true);
         server.start();
@@ -228,13 +229,11 @@ class RedisOutagesTest {
 
     @Test
     void afterAFlushOfLeaseAndStateOneWhoRemembersNothingIsRefusedOrSucceedsWithinATtl() {
-        LeaderLease a =
-                contender("a", new RedisStateStore(stores(CALL), "orders"));
+        LeaderLease a = contender("a", new RedisStateStore(stores(CALL), "orders"));
         awaitHeld(a);
         a.state().commit("orders", "17");
         server.command("FLUSHALL");
-        LeaderLease fresh =
-                contender("fresh", new RedisStateStore(stores(CALL), "orders"));
+        LeaderLease fresh = contender("fresh", new RedisStateStore(stores(CALL), "orders"));
         await().atMost(TTL.multipliedBy(3)).until(() -> a.isHeld() != fresh.isHeld());
         await().during(TTL).atMost(TTL.multipliedBy(3)).until(() -> a.isHeld() != fresh.isHeld());
     }

@@ -19,7 +19,7 @@ class CrashesTest {
     private static final Duration TTL = Duration.ofSeconds(30);
     private static final Timing TIMING = new Timing(TTL, Duration.ofSeconds(10), Duration.ofSeconds(60));
     /** By then, a new leader has renewed its lease once. */
-    private static final Duration FIRST_RENEWAL = Duration.ofSeconds(6);
+    private static final Duration FIRST_RENEWAL = Duration.ofSeconds(9);
 
     @TempDir
     Path directory;

@@ -1,11 +1,11 @@
 package io.leasehold.torture;
 
-import io.leasehold.file.FileStores;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
 import io.leasehold.SurrenderReason;
+import io.leasehold.file.FileStores;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

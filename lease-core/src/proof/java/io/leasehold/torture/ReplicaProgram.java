@@ -1,7 +1,7 @@
 package io.leasehold.torture;
 
-import io.leasehold.file.FileStores;
 import io.leasehold.LeaderLease;
+import io.leasehold.file.FileStores;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

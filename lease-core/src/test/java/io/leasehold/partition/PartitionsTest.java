@@ -1,11 +1,14 @@
 package io.leasehold.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Workers;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
@@ -14,7 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,23 +30,36 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PartitionsTest {
     private static final int COUNT = 12;
     private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration SHORT = Duration.ofSeconds(2);
 
     private final Map<String, Partitions.Stores> stores = new ConcurrentHashMap<>();
     private final List<Partitions> started = new ArrayList<>();
 
-    /** One instance; it may be slow, but never so slow that its lease runs out. */
     private final class Instance implements Partitions.Handler {
         final Set<Integer> worksOn = ConcurrentHashMap.newKeySet();
-        final Partitions partitions = new Partitions(
-                LeaseSettings.builder("feeds")
-                        .ttl(Duration.ofSeconds(30))
-                        .renewInterval(Duration.ofMillis(100))
-                        .build(),
-                COUNT,
-                1,
-                settings -> stores.computeIfAbsent(
-                        settings.name(), name -> new Partitions.Stores(MemoryStores.lease(), MemoryStores.state())),
-                this);
+        final Set<Integer> begunTwice = ConcurrentHashMap.newKeySet();
+        final Partitions partitions;
+
+        /** The work on the first partition can't be stopped. */
+        volatile boolean stuck;
+
+        /** It may be slow, but never so slow that its lease runs out. */
+        Instance() {
+            this(Duration.ofSeconds(30));
+        }
+
+        Instance(Duration ttl) {
+            partitions = new Partitions(
+                    LeaseSettings.builder("feeds")
+                            .ttl(ttl)
+                            .renewInterval(Duration.ofMillis(100))
+                            .build(),
+                    COUNT,
+                    1,
+                    settings -> stores.computeIfAbsent(
+                            settings.name(), name -> new Partitions.Stores(MemoryStores.lease(), MemoryStores.state())),
+                    this);
+        }
 
         Instance start() {
             started.add(partitions);
@@ -53,11 +73,16 @@ class PartitionsTest {
 
         @Override
         public void begin(Partition partition) {
-            worksOn.add(partition.number());
+            if (!worksOn.add(partition.number())) {
+                begunTwice.add(partition.number());
+            }
         }
 
         @Override
         public void end(Partition partition) {
+            if (stuck && partition.number() == 0) {
+                throw new IllegalStateException("can't end");
+            }
             worksOn.remove(partition.number());
         }
     }
@@ -119,6 +144,65 @@ class PartitionsTest {
         instance.partitions.close();
         assertThat(instance.partitions.held()).isEmpty();
         instance.start().awaitHeld(COUNT);
+    }
+
+    @Test
+    void workThatGoesOnAfterACloseIsStoppedBeforeItBeginsAgain() {
+        Instance instance = new Instance(SHORT).start();
+        instance.awaitHeld(COUNT);
+        instance.stuck = true;
+        instance.partitions.close();
+        instance.start();
+        await().atMost(LONG).until(() -> instance.partitions.held().size() >= COUNT - 1);
+        instance.stuck = false;
+        instance.awaitHeld(COUNT);
+        assertThat(instance.begunTwice).isEmpty();
+    }
+
+    @Test
+    void anActionThatHangsKeepsNoOtherPartitionIdle() {
+        Instance instance = new Instance(SHORT);
+        List<LeaderLease> leases = new CopyOnWriteArrayList<>();
+        instance.partitions.prepareLeases(leases::add);
+        instance.start().awaitHeld(COUNT);
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        CompletableFuture<Void> action = CompletableFuture.runAsync(
+                () -> instance.partitions.forEach(partition -> answer.join()), Workers.SHARED);
+        await().until(() -> answer.getNumberOfDependents() > 0);
+        leases.get(0).stepDown();
+        await().atMost(LONG).until(() -> instance.partitions.held().size() == COUNT - 1);
+        answer.complete(true);
+        action.join();
+        instance.awaitHeld(COUNT);
+    }
+
+    @Test
+    void aCloseNeedsNoThread() {
+        Instance instance = new Instance().start();
+        instance.awaitHeld(COUNT);
+        ThreadPoolExecutor workers = (ThreadPoolExecutor) Workers.SHARED;
+        ThreadFactory threads = workers.getThreadFactory();
+        Thread here = Thread.currentThread();
+        CompletableFuture<Boolean> release = new CompletableFuture<>();
+        workers.setThreadFactory(task -> {
+            if (Thread.currentThread() == here) {
+                throw new OutOfMemoryError("simulated");
+            }
+            return threads.newThread(task);
+        });
+        try {
+            assertThatThrownBy(() -> {
+                        while (true) {
+                            workers.execute(release::join);
+                        }
+                    })
+                    .isInstanceOf(OutOfMemoryError.class);
+            assertThatCode(instance.partitions::close).doesNotThrowAnyException();
+        } finally {
+            workers.setThreadFactory(threads);
+            release.complete(true);
+        }
+        assertThat(instance.worksOn).isEmpty();
     }
 
     @ParameterizedTest

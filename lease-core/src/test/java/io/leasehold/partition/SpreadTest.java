@@ -84,6 +84,37 @@ class SpreadTest {
         }
     }
 
+    /** One number can mean different work to them. */
+    @Test
+    void whoCountsWithOtherPartitionsBeginsWhenAllOthersHaveStopped() {
+        for (int seed = 0; seed < 20; seed++) {
+            SpreadWorld world = new SpreadWorld(SpreadWorld.Choices.random(seed, 0), 4);
+            List<SpreadWorld.Instance> old = List.of(world.join(1), world.join(1));
+            world.rounds(ENOUGH);
+            world.partitions = 8;
+            for (int left = 2; left > 0; left--) {
+                SpreadWorld.Instance unused = world.join(1);
+                world.rounds(ENOUGH);
+                assertThat(world.instances.get(left).spread.held()).isEmpty();
+                assertThat(old.get(2 - left).spread.held()).hasSize(4 / left);
+                old.get(2 - left).close();
+            }
+            world.rounds(ENOUGH);
+            assertThat(world.shares()).containsExactly(4, 4);
+        }
+    }
+
+    @Test
+    void whatCannotBeginGoesToOthers() {
+        SpreadWorld world = world(0, 0);
+        world.partitions = 4;
+        world.join(1).broken = true;
+        world.rounds(ENOUGH);
+        world.join(1);
+        world.rounds(ENOUGH);
+        assertThat(world.shares()).containsExactly(0, 2);
+    }
+
     @Test
     void instancesGetPartitionsByTheirWeight() {
         SpreadWorld world = world(60, 1);

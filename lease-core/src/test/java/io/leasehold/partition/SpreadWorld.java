@@ -75,7 +75,10 @@ final class SpreadWorld {
     }
 
     private final Choices choices;
-    private final int partitions;
+
+    /** With how many those count who join from now on. */
+    int partitions;
+
     private final List<Place> places = new ArrayList<>();
     final List<Instance> instances = new ArrayList<>();
     private final Map<Integer, Partition> workedOn = new HashMap<>();
@@ -195,6 +198,11 @@ final class SpreadWorld {
             List<Instance> contenders = instances.stream()
                     .filter(instance -> instance.canAcquire(place))
                     .toList();
+            if (contenders.stream().anyMatch(instance -> !instance.goesLast)) {
+                contenders = contenders.stream()
+                        .filter(instance -> !instance.goesLast)
+                        .toList();
+            }
             if (place.holder == null && !contenders.isEmpty()) {
                 contenders.get(anyOf(contenders.size())).acquire(place);
             }
@@ -291,6 +299,7 @@ final class SpreadWorld {
     final class Instance implements Partitions.Handler, Transactions {
         final Spread spread;
         final Set<Integer> contendsFor = new TreeSet<>();
+        private boolean goesLast;
         private final List<Runnable> tasks = new ArrayList<>();
         private final List<Held> terms = new ArrayList<>();
         private LeaseSeat.@Nullable Owner owner;
@@ -303,11 +312,16 @@ final class SpreadWorld {
 
         private boolean standsStill;
         boolean frozen;
+
+        /** No work can begin here. */
+        boolean broken;
+
         String note = "";
 
         Instance(String id, int weight) {
             spread = new Spread(
                     "test",
+                    partitions,
                     partitions,
                     () -> new SeatState.Member(id, weight, note),
                     (number, seats) -> {
@@ -337,7 +351,7 @@ final class SpreadWorld {
             looks = true;
             try {
                 boolean unused = spread.look();
-            } catch (StateStoreException | NotHolderException e) {
+            } catch (StateStoreException | IllegalStateException e) {
                 // The next look makes up for it.
             } finally {
                 looks = false;
@@ -468,7 +482,7 @@ final class SpreadWorld {
                     .as("%s begins while %s is worked on", partition, other)
                     .isTrue();
             refuseEarlier(partition);
-            if (goesWrong()) {
+            if (broken || goesWrong()) {
                 throw new IllegalStateException("can't begin");
             }
             int done = partition.state().get("done").map(Integer::parseInt).orElse(0);
@@ -558,8 +572,9 @@ final class SpreadWorld {
         }
 
         @Override
-        public void contend() {
+        public void contend(boolean othersFirst) {
             instance.contendsFor.add(place.number);
+            instance.goesLast = othersFirst;
         }
 
         @Override
