@@ -152,9 +152,18 @@ tests:
         exp_samples:
           - { labels: '{alertname="LeaseListenersStopped",name="orders",instance="a"}', value: 1 }
 
-  - name: A new leader every minute, and a deployment with three
+  - name: A new leader every minute, a deployment with three, and an instance that can't read the lease since long ago
     interval: 1m
     input_series:
+      - { series: 'lease_role{name="orders",instance="a"}', values: '1x90' }
+      - { series: 'lease_standby{name="orders",instance="a"}', values: '0x90' }
+      - { series: 'lease_role{name="invoices",instance="a"}', values: '1x90' }
+      - { series: 'lease_standby{name="invoices",instance="a"}', values: '0x90' }
+      - { series: 'lease_role{name="invoices",instance="b"}', values: '0x90' }
+      - { series: 'lease_standby{name="invoices",instance="b"}', values: '1x90' }
+      - { series: 'lease_role{name="invoices",instance="c"}', values: '0x90' }
+      - { series: 'lease_standby{name="invoices",instance="c"}', values: '0x90' }
+      - { series: 'lease_epoch{name="invoices",instance="c"}', values: '1x90' }
       - { series: 'lease_epoch{name="orders",instance="a"}', values: '0x2 7+1x10 17x60' }
       - { series: 'lease_epoch{name="invoices",instance="a"}', values: '7x3 8x3 9x3 10x60' }
       - { series: 'lease_epoch{name="invoices",instance="b"}', values: '7x3 stale 0 9x3 10x60' }
@@ -197,7 +206,7 @@ tests:
           - { labels: '{alertname="LeaseHasNoStandby",name="orders"}', value: 1 }
           - { labels: '{alertname="LeaseHasNoStandby",name="invoices"}', value: 1 }
 
-  - name: Partitions move for a minute, all instances of feeds are gone later, and nobody takes those of tenants
+  - name: Partitions move for a minute, all instances of feeds are gone later, nobody takes those of tenants, and b can't work
     interval: 1m
     input_series:
       - { series: 'lease_partitions_free{name="feeds",instance="a"}', values: '6 0x29 stale' }
@@ -206,6 +215,10 @@ tests:
       - { series: 'lease_partitions_free{name="tenants",instance="b"}', values: '0x39 2x60' }
       - { series: 'lease_partitions_free{name="outbox",instance="a"}', values: '0x99' }
       - { series: 'lease_partitions_held{name="outbox",instance="a"}', values: '8x19 0x9 8x70' }
+      - { series: 'lease_partitions_share{name="mail",instance="a"}', values: '3x99' }
+      - { series: 'lease_partitions_share{name="mail",instance="b"}', values: '3x99' }
+      - { series: 'lease_partitions_held{name="mail",instance="a"}', values: '3x99' }
+      - { series: 'lease_partitions_held{name="mail",instance="b"}', values: '0x2 3x50 0x46' }
     promql_expr_test:
       - { expr: *firing, eval_time: 19m }
       - expr: *firing
@@ -221,3 +234,9 @@ tests:
         exp_samples:
           - { labels: '{alertname="LeasePartitionsAreIdle",name="feeds"}', value: 1 }
           - { labels: '{alertname="LeasePartitionsAreIdle",name="tenants"}', value: 1 }
+      - expr: *firing
+        eval_time: 70m
+        exp_samples:
+          - { labels: '{alertname="LeasePartitionsAreIdle",name="feeds"}', value: 1 }
+          - { labels: '{alertname="LeasePartitionsAreIdle",name="tenants"}', value: 1 }
+          - { labels: '{alertname="LeasePartitionsAreIdle",name="mail"}', value: 1 }

@@ -30,6 +30,10 @@ final class FollowedContainer {
         return container.name();
     }
 
+    boolean isSameAs(ListenerContainer other) {
+        return container.isSameAs(other);
+    }
+
     void holdBack() {
         // Several threads look, each for a reason of its own.
         synchronized (container) {

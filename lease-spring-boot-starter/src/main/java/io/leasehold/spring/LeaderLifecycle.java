@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
+import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import java.time.Duration;
 import java.util.List;
@@ -17,9 +18,10 @@ import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
-import org.springframework.context.event.ContextRestartedEvent;
 import org.springframework.context.event.ContextStartedEvent;
+import org.springframework.core.Ordered;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.util.ClassUtils;
 
 /**
  * Ties a lease to an application context. It contends once the context has started, starts and stops what follows
@@ -34,7 +36,7 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * <p>What {@link #holdingBack} returns has to be a bean of the same context: it finds what follows the lease.
  */
 public final class LeaderLifecycle
-        implements SmartLifecycle, LeaseListener, ApplicationListener<ApplicationContextEvent> {
+        implements SmartLifecycle, LeaseListener, ApplicationListener<ApplicationContextEvent>, Ordered {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLifecycle.class);
 
     /** Starts after most beans, and stops before them. */
@@ -186,9 +188,7 @@ public final class LeaderLifecycle
         if (!event.getApplicationContext().equals(context)) {
             return;
         }
-        if (event instanceof ContextRefreshedEvent
-                || event instanceof ContextStartedEvent
-                || event instanceof ContextRestartedEvent) {
+        if (isStart(event)) {
             synchronized (this) {
                 refreshed = true;
             }
@@ -196,6 +196,31 @@ public final class LeaderLifecycle
             followers.holdBack();
             contend();
         }
+    }
+
+    /** Whether the context has started, for the first time or again. */
+    static boolean isStart(ApplicationContextEvent event) {
+        return event instanceof ContextRefreshedEvent || event instanceof ContextStartedEvent;
+    }
+
+    /** Before {@link LeaseFollowers} waits for the election. */
+    @Override
+    public int getOrder() {
+        return LeaseFollowers.ORDER - 1;
+    }
+
+    /** Whether this instance may be about to lead. */
+    boolean isUndecided() {
+        LeaseStatus status = lease.status();
+        return switch (status.phase()) {
+            case HOLDING -> !followers.isAdmitting();
+            case STANDBY ->
+                status.currentHolder() == null
+                        && status.reachable()
+                        && status.stateFailure() == null
+                        && status.resting().isZero();
+            case DRAINING, CLOSED -> false;
+        };
     }
 
     @Override
@@ -208,8 +233,10 @@ public final class LeaderLifecycle
         acquiredNs = System.nanoTime();
         surrendered = null;
         followers.beginTerm(begun);
-        publish(new LeadershipAcquired(begun.name(), begun.holder(), begun.epoch()));
-        followers.startAll(begun);
+        withOwnClassLoader(() -> {
+            publish(new LeadershipAcquired(begun.name(), begun.holder(), begun.epoch()));
+            followers.startAll(begun);
+        });
     }
 
     @Override
@@ -217,8 +244,23 @@ public final class LeaderLifecycle
         followers.beginStop();
         surrendered = term;
         Duration held = Duration.ofNanos(System.nanoTime() - acquiredNs);
-        publish(new LeadershipLost(term.name(), term.epoch(), reason, held));
+        withOwnClassLoader(() -> publish(new LeadershipLost(term.name(), term.epoch(), reason, held)));
         followers.awaitStopped();
+    }
+
+    /**
+     * After a restart by Spring Boot's developer tools, threads of the election may still have the class loader of the
+     * earlier context, and those of the listeners would inherit it.
+     */
+    private void withOwnClassLoader(Runnable work) {
+        ClassLoader before = ClassUtils.overrideThreadContextClassLoader(context.getClassLoader());
+        try {
+            work.run();
+        } finally {
+            if (before != null) {
+                Thread.currentThread().setContextClassLoader(before);
+            }
+        }
     }
 
     private synchronized void contend() {

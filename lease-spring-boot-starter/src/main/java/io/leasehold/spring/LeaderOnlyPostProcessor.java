@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -50,12 +51,29 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     /** Its container serves other listeners too, and a channel keeps no message: its calls are skipped instead. */
     private static final String REDIS_LISTENER = "org.springframework.data.redis.annotation.RedisListener";
 
+    /** Methods that are called before there is a proxy, or past it. */
+    private static final List<String> CALLBACKS =
+            List.of("jakarta.annotation.PostConstruct", "jakarta.annotation.PreDestroy");
+
+    /** A method of a bean. Beans of several classes can inherit the same one, and follow different leases. */
+    private record BeanMethod(Class<?> type, Method method) {
+        @Override
+        public String toString() {
+            return ClassUtils.getUserClass(type).getName() + "." + method.getName();
+        }
+
+        String shortName() {
+            return ClassUtils.getShortName(ClassUtils.getUserClass(type)) + "." + method.getName();
+        }
+    }
+
     private final transient Set<Class<?>> scanned = ConcurrentHashMap.newKeySet();
     /** The lease that each method, and each listener's id, names. */
-    private final transient Map<Method, String> methods = new ConcurrentHashMap<>();
+    private final transient Map<BeanMethod, String> methods = new ConcurrentHashMap<>();
 
     private final transient Map<String, String> listeners = new ConcurrentHashMap<>();
-    private final transient Map<Method, LeaseListeners> resolved = new ConcurrentHashMap<>();
+    private final transient Set<BeanMethod> scheduledEverywhere = ConcurrentHashMap.newKeySet();
+    private final transient Map<BeanMethod, LeaseListeners> resolved = new ConcurrentHashMap<>();
     private final transient ObjectProvider<LeaderLifecycle> leases;
     private transient @Nullable EmbeddedValueResolver values;
 
@@ -82,7 +100,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     /** Checks that every lease that is named exists. */
     @Override
     public void afterSingletonsInstantiated() {
-        methods.forEach((method, lease) -> lifecycle(describe(method), lease));
+        methods.forEach((method, lease) -> lifecycle(method.toString(), lease));
         listeners.forEach((id, lease) -> lifecycle("the listener '" + id + "'", lease));
     }
 
@@ -116,10 +134,14 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     /** The names of the other annotated methods that follow a lease. */
     Collection<String> methodsOf(LeaderLifecycle lifecycle) {
         return methods.entrySet().stream()
-                .filter(method -> lifecycle.equals(lifecycle(describe(method.getKey()), method.getValue())))
-                .map(method -> ClassUtils.getShortName(method.getKey().getDeclaringClass()) + "."
-                        + method.getKey().getName())
+                .filter(method -> lifecycle.equals(lifecycle(method.getKey().toString(), method.getValue())))
+                .map(method -> method.getKey().shortName())
                 .toList();
+    }
+
+    /** The names of the scheduled methods without {@link LeaderOnly}. */
+    Collection<String> scheduledEverywhere() {
+        return scheduledEverywhere.stream().map(BeanMethod::shortName).toList();
     }
 
     @Override
@@ -138,10 +160,14 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
             effective = true;
             LeaderOnly annotation = Objects.requireNonNull(leaderOnly(method, type));
             if (!note(method, annotation)) {
-                requireAdvisable(type, method);
-                methods.put(method, annotation.value());
+                BeanMethod annotated = new BeanMethod(type, method);
+                requireAdvisable(annotated);
+                methods.put(annotated, annotation.value());
             }
         }
+        MethodIntrospector.selectMethods(
+                        type, (Method method) -> isScheduled(method) && leaderOnly(method, type) == null)
+                .forEach(method -> scheduledEverywhere.add(new BeanMethod(type, method)));
         if (ofType != null && !effective) {
             throw new LeaseConfigurationException(
                     "@LeaderOnly on " + type.getName() + " has no effect: the class has no listener method and no"
@@ -192,6 +218,10 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                 || !listenerAnnotations(method).isEmpty();
     }
 
+    private static boolean isScheduled(Method method) {
+        return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).isPresent(Scheduled.class);
+    }
+
     private static List<MergedAnnotation<?>> listenerAnnotations(AnnotatedElement element) {
         return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).stream(LISTENER)
                 .<MergedAnnotation<?>>mapMulti((mapping, found) -> {
@@ -209,9 +239,9 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         Object target = invocation.getThis();
         Class<?> type = target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
         Method method = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
-        LeaseListeners listening = resolved.computeIfAbsent(method, unused -> {
+        LeaseListeners listening = resolved.computeIfAbsent(new BeanMethod(type, method), called -> {
             LeaderOnly annotation = leaderOnly(method, type);
-            return lifecycle(describe(method), annotation == null ? "" : annotation.value())
+            return lifecycle(called.toString(), annotation == null ? "" : annotation.value())
                     .followers();
         });
         if (!listening.beginCall()) {
@@ -246,25 +276,47 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         return meant.get(0);
     }
 
-    private static void requireAdvisable(Class<?> type, Method method) {
-        if ((method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0
-                || Modifier.isFinal(type.getModifiers())) {
+    private static void requireAdvisable(BeanMethod annotated) {
+        Method method = annotated.method();
+        boolean isForeign = (method.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) == 0
+                && !method.getDeclaringClass()
+                        .getPackageName()
+                        .equals(annotated.type().getPackageName());
+        if (isForeign
+                || (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0
+                || Modifier.isFinal(annotated.type().getModifiers())) {
             throw new LeaseConfigurationException(
-                    "@LeaderOnly on " + describe(method)
-                            + " has no effect: Spring can't intercept a method that is private, static or final, or whose"
-                            + " class is final.",
-                    "Make the class and the method non-final, and the method at least package-private.");
+                    "@LeaderOnly on " + annotated
+                            + " has no effect: Spring can't intercept a method that is private, static or final, that is in a"
+                            + " final class, or that is package-private and inherited from another package.",
+                    "Make the class and the method non-final, and the method protected or public.");
+        }
+        MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
+        if (CALLBACKS.stream().anyMatch(annotations::isPresent)) {
+            throw new LeaseConfigurationException(
+                    "@LeaderOnly on " + annotated
+                            + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
+                    "Listen to the events LeadershipAcquired and LeadershipLost instead.");
+        }
+        if (annotations.stream(Scheduled.class).anyMatch(LeaderOnlyPostProcessor::runsOnce)) {
+            throw new LeaseConfigurationException(
+                    "@LeaderOnly on " + annotated
+                            + ", which is scheduled to run once after the start. It would never run if another instance"
+                            + " led then.",
+                    "Listen to the event LeadershipAcquired instead, or give @Scheduled a delay, a rate or a cron"
+                            + " expression.");
         }
         if (method.getReturnType() != void.class && method.getReturnType() != Optional.class) {
             throw new LeaseConfigurationException(
-                    "@LeaderOnly on " + describe(method) + ", which returns "
+                    "@LeaderOnly on " + annotated + ", which returns "
                             + method.getReturnType().getSimpleName() + ": a skipped call has nothing to return.",
                     "Let it return nothing, or an Optional.");
         }
     }
 
-    private static String describe(Method method) {
-        return method.getDeclaringClass().getName() + "." + method.getName();
+    private static boolean runsOnce(MergedAnnotation<Scheduled> scheduled) {
+        return Stream.of("cron", "fixedDelay", "fixedDelayString", "fixedRate", "fixedRateString")
+                .allMatch(scheduled::hasDefaultValue);
     }
 
     /** The annotated methods that are no listeners. */

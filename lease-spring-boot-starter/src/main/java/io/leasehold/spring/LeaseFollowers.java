@@ -20,8 +20,11 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.Ordered;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
 
 /**
  * Finds what follows each lease: the listener containers that {@code lease.listeners} names and those of {@link LeaderOnly}
@@ -32,9 +35,13 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
  * an application whose containers are all held back, nothing else would.
  */
 final class LeaseFollowers
-        implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ContextClosedEvent> {
+        implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ApplicationContextEvent>, Ordered {
+    /** Among listeners of the context's events: before scheduled methods, which begin with the same one. */
+    static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
+
     private static final Logger LOG = LoggerFactory.getLogger(LeaseFollowers.class);
     private static final String EVERY = "*";
+    private static final Duration LONGEST_ELECTION = Duration.ofSeconds(3);
     private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
 
     private final ApplicationContext context;
@@ -67,19 +74,48 @@ final class LeaseFollowers
         leases().forEach(lease -> lease.followers().holdBack());
     }
 
+    @Override
+    public int getOrder() {
+        return ORDER;
+    }
+
+    /** The context waits for what is done here. */
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationContextEvent event) {
+        if (!event.getApplicationContext().equals(context)) {
+            return;
+        }
+        if (event instanceof ContextClosedEvent) {
+            end();
+        } else if (LeaderLifecycle.isStart(event)) {
+            awaitElection();
+        }
+    }
+
     /**
      * Begins to close all leases when the context begins to close, and returns when the listener containers have begun to
      * stop. The context stops them next, and only who stops a container is told when its work has ended.
      */
-    @Override
-    public void onApplicationEvent(ContextClosedEvent event) {
-        if (event.getApplicationContext().equals(context)) {
-            List<LeaderLifecycle> leases = leases();
-            for (LeaderLifecycle lease : leases) {
-                Future<Void> unused = lease.end();
-            }
-            leases.forEach(LeaderLifecycle::awaitStops);
+    private void end() {
+        List<LeaderLifecycle> leases = leases();
+        for (LeaderLifecycle lease : leases) {
+            Future<Void> unused = lease.end();
         }
+        leases.forEach(LeaderLifecycle::awaitStops);
+    }
+
+    /**
+     * If this instance can lead at once, it does so before the application's first work. What is done once, and only on the
+     * leader, would otherwise be skipped on every instance.
+     */
+    private void awaitElection() {
+        List<LeaderLifecycle> leases = leases();
+        ListenerContainer.waitWhile(() -> leases.stream().anyMatch(LeaderLifecycle::isUndecided), LONGEST_ELECTION);
     }
 
     /** Before everything else, so that no container has been started yet. */
@@ -177,7 +213,7 @@ final class LeaseFollowers
                                     + lease + "'.",
                             "Give one of the listeners another id, or the bean another name.");
                 }
-                if (!lifecycle.followers().isFollowedBy(name)) {
+                if (!lifecycle.followers().isFollowedBy(name, found.get(name))) {
                     add(lifecycle, name, found, complete);
                 }
             }
@@ -220,7 +256,8 @@ final class LeaseFollowers
                     "The listener '" + name + "' is to follow the lease '" + lifecycle.name()
                             + "', but it is neither a listener's id nor the name of a lifecycle bean. Listener containers"
                             + " found: " + found.keySet() + ".",
-                    "Correct the name in lease.listeners, or give the listener that id.");
+                    "Correct the name in lease.listeners, or give the listener that id. If it is a method and no listener,"
+                            + " annotate it with @LeaderOnly.");
         }
     }
 
@@ -235,6 +272,10 @@ final class LeaseFollowers
     }
 
     private void tell(List<LeaderLifecycle> leases, Set<String> everywhere) {
+        Set<String> others = new TreeSet<>(everywhere);
+        if (context.getBeanNamesForType(ScheduledTaskHolder.class, false, false).length > 0) {
+            others.addAll(leaderOnly.scheduledEverywhere());
+        }
         List<String> leaderOnlyWork = new ArrayList<>();
         for (LeaderLifecycle lifecycle : leases) {
             Set<String> work = new TreeSet<>(leaderOnly.methodsOf(lifecycle));
@@ -247,15 +288,14 @@ final class LeaseFollowers
             LOG.info("Every instance runs everything, and works on its share of the partitions");
         } else if (leaderOnlyWork.isEmpty()) {
             LOG.info(
-                    "Nothing follows a lease: every instance runs everything, with the listener containers {}. To run"
-                            + " something on the leader only, annotate its method with @LeaderOnly or name its listener"
-                            + " container in lease.listeners",
-                    everywhere);
+                    "Nothing follows a lease: every instance runs everything{}. To run something on the leader only,"
+                            + " annotate its method with @LeaderOnly or name its listener container in lease.listeners",
+                    others.isEmpty() ? "" : ", including " + others);
         } else {
             LOG.info(
                     "Only {}{}",
                     String.join(", only ", leaderOnlyWork),
-                    everywhere.isEmpty() ? "" : "; every instance runs the listener containers " + everywhere);
+                    others.isEmpty() ? "" : "; every instance runs " + others);
         }
     }
 }

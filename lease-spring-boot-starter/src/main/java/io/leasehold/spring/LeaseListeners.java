@@ -82,13 +82,18 @@ final class LeaseListeners {
         return containers.values().stream().anyMatch(FollowedContainer::isRunning);
     }
 
-    boolean isFollowedBy(String name) {
-        return containers.containsKey(name);
+    /** Whether a container follows already. One that is registered again under its id replaces the old one when that is quiet. */
+    boolean isFollowedBy(String name, @Nullable ListenerContainer found) {
+        FollowedContainer known = containers.get(name);
+        return known != null && (found == null || known.isSameAs(found) || !known.isQuiet());
     }
 
-    void add(ListenerContainer container) {
-        container.follow(this);
-        containers.putIfAbsent(container.name(), new FollowedContainer(container, workers));
+    /** A start that is under way knows only the old container, which is replaced afterwards. */
+    synchronized void add(ListenerContainer container) {
+        if (progress.stage() != Stage.STARTING || !containers.containsKey(container.name())) {
+            container.follow(this);
+            containers.put(container.name(), new FollowedContainer(container, workers));
+        }
     }
 
     Collection<FollowedContainer> containers() {
@@ -136,6 +141,11 @@ final class LeaseListeners {
     static @Nullable Lease termAtWork() {
         Work current = WORK.get();
         return current == null ? null : current.term;
+    }
+
+    /** Whether a term lets work in. */
+    boolean isAdmitting() {
+        return admitting != null;
     }
 
     /** Begins a call of an annotated method, if one may be made now. Only then {@link #endCall()} must follow. */

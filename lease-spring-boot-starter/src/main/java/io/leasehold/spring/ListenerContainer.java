@@ -2,25 +2,33 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
+import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
  * A listener container that can follow a lease. This class starts and stops any {@link SmartLifecycle}. It relies on the
  * callback of {@link SmartLifecycle#stop(Runnable)} to know when the last message has been handled.
  *
- * <p>A subclass can do more: {@link #holdBack()} puts a guard in front of the container's listener, which calls {@link
- * #enter()} before each message and {@link #leave()} after it. Messages that arrive without the lease are then refused, and
- * the lease is not released while a message is being handled.
+ * <p>A subclass can do more: {@link #holdBack()} puts a guard in front of the container's listener, see {@link #guarded}. It
+ * calls {@link #enter()} before each message and {@link #leave()} after it. Messages that arrive without the lease are then
+ * refused, and the lease is not released while a message is being handled.
  *
  * <p>Safe for use by several threads.
  */
@@ -28,6 +36,7 @@ public class ListenerContainer {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);
     private static final Duration LONGEST_REFUSAL = Duration.ofSeconds(1);
     private static final long LOOK_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final Set<String> HANDLING = Set.of("onMessage", "onMessageBatch", "onAmqpMessage", "received");
 
     private final String name;
     private final SmartLifecycle lifecycle;
@@ -53,6 +62,11 @@ public class ListenerContainer {
      */
     public final String name() {
         return name;
+    }
+
+    /** Whether both are the same container: sources make new objects of this class again and again. */
+    final boolean isSameAs(ListenerContainer other) {
+        return lifecycle == other.lifecycle;
     }
 
     /** Follows a lease from now on. */
@@ -154,6 +168,75 @@ public class ListenerContainer {
     }
 
     /**
+     * Puts the guard in front of a listener. It guards the methods {@code onMessage}, {@code onMessageBatch}, {@code
+     * onAmqpMessage} and {@code received}.
+     *
+     * @param <L> an interface of the listener
+     * @param listener the container's listener
+     * @return a proxy with the interfaces of the listener
+     */
+    protected final <L> L guarded(L listener) {
+        return guarded(listener, proxy -> {});
+    }
+
+    /**
+     * The same for a container that looks for more than the interfaces of its listener.
+     *
+     * @param <L> a type that the proxy has too
+     * @param listener the container's listener
+     * @param customizer changes the proxy before it is made
+     * @return the proxy
+     */
+    @SuppressWarnings("unchecked")
+    protected final <L> L guarded(L listener, Consumer<ProxyFactory> customizer) {
+        ProxyFactory factory =
+                new ProxyFactory(interfacesOf(listener.getClass()).distinct().toArray(Class<?>[]::new));
+        factory.setTarget(listener);
+        customizer.accept(factory);
+        factory.addAdvice(0, guard());
+        return (L) factory.getProxy(listener.getClass().getClassLoader());
+    }
+
+    /** Those that every proxy can have. */
+    private static Stream<Class<?>> interfacesOf(Class<?> type) {
+        Stream<Class<?>> above = Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .flatMap(ListenerContainer::interfacesOf);
+        return type.isInterface() && !type.isSealed() && Modifier.isPublic(type.getModifiers())
+                ? Stream.concat(Stream.of(type), above)
+                : above;
+    }
+
+    /**
+     * The guard alone, for a proxy that the container has made.
+     *
+     * @return what to add as its first advice
+     */
+    protected final MethodInterceptor guard() {
+        return new Guard(this);
+    }
+
+    /**
+     * Whether a listener has a guard, from this object or from another one.
+     *
+     * @param listener the container's listener
+     * @return false if it needs one
+     */
+    protected static boolean isGuarded(Object listener) {
+        return listener instanceof Advised proxy
+                && Stream.of(proxy.getAdvisors()).anyMatch(advisor -> advisor.getAdvice() instanceof Guard);
+    }
+
+    /**
+     * Called by the guard before each message. A subclass can tell the container in its own way that a message is refused. It
+     * has to call {@link #enter()}.
+     *
+     * @param arguments what the container has called the listener with
+     */
+    protected void admit(@Nullable Object... arguments) {
+        enter();
+    }
+
+    /**
      * To be called before a message is handled. If it returns, {@link #leave()} must follow on the same thread.
      *
      * @throws NotHolderException when this process does not hold the lease: the message must not be handled
@@ -217,5 +300,22 @@ public class ListenerContainer {
         waitWhile(this::isRunning, LONGEST_REFUSAL);
         throw new NotHolderException(
                 "Listener " + name + " received a message while this process does not hold the lease");
+    }
+
+    /** Lets a listener handle messages while the lease is held. */
+    private record Guard(ListenerContainer container) implements MethodInterceptor {
+
+        @Override
+        public @Nullable Object invoke(MethodInvocation call) throws Throwable {
+            if (!HANDLING.contains(call.getMethod().getName())) {
+                return call.proceed();
+            }
+            container.admit(call.getArguments());
+            try {
+                return call.proceed();
+            } finally {
+                container.leave();
+            }
+        }
     }
 }

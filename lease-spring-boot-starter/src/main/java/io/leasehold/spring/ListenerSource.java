@@ -1,6 +1,7 @@
 package io.leasehold.spring;
 
 import java.util.stream.Stream;
+import org.springframework.context.SmartLifecycle;
 
 /**
  * The listener containers of one messaging technology. Every bean of this type is asked, so an application adds a technology
@@ -21,7 +22,8 @@ public interface ListenerSource {
 
     /**
      * The containers that exist now. Called when the context starts and about once a second after that, so that containers
-     * that are registered later are found too. Of several objects with the same name only the first is used.
+     * that are registered later are found too. A container has to come with the same {@link SmartLifecycle} each time: with
+     * another one it counts as new, and replaces the old one once that has stopped.
      *
      * @return the containers, running or not
      */

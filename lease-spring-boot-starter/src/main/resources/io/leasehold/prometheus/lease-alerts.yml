@@ -65,11 +65,11 @@ groups:
           action: Repair the connection to the broker. Restart the instance if that doesn't start them.
 
       # Epochs also count the terms of instances that ended before Prometheus saw them. An instance that has just started knows
-      # no epoch yet.
+      # no epoch yet, and one that can't read the lease knows an old one.
       - alert: LeaseChangesHandsOften
         expr: |
           max by (namespace, name) (max_over_time(lease_epoch[30m]))
-            - min by (namespace, name) (min_over_time((lease_epoch > 0)[30m:1m])) > 5
+            - min by (namespace, name) (min_over_time((lease_epoch > 0 and lease_role + lease_standby > 0)[30m:1m])) > 5
         labels:
           severity: warning
         annotations:
@@ -106,6 +106,8 @@ groups:
           sum by (namespace, name) (lease_partitions_held) == 0
             or
           min by (namespace, name) (lease_partitions_free) > 0
+            or
+          sum by (namespace, name) (lease_partitions_share) > sum by (namespace, name) (lease_partitions_held)
             or
           max by (namespace, name) (max_over_time(lease_partitions_free[1d]))
             unless

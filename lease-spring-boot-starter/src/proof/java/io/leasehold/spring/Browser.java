@@ -54,8 +54,8 @@ final class Browser implements AutoCloseable {
         String address = "http://127.0.0.1:" + started.group(1) + "/session";
         Map<String, Object> chromium =
                 Map.of("binary", PROGRAM.toString(), "args", arguments(directory.resolve("profile")));
-        JsonNode answer = post(
-                address, Map.of("capabilities", Map.of("alwaysMatch", Map.of("goog:chromeOptions", chromium))));
+        JsonNode answer =
+                post(address, Map.of("capabilities", Map.of("alwaysMatch", Map.of("goog:chromeOptions", chromium))));
         session = address + "/" + answer.get("sessionId").asString();
     }
 

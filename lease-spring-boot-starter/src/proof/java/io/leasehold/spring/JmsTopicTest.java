@@ -41,6 +41,19 @@ class JmsTopicTest extends ListenerContract {
         await().until(late::isRunning);
     }
 
+    /** A client id belongs to one connection at a time. */
+    @Test
+    void theNextLeaderGoesOnWithADurableSubscription() {
+        String[] durable = {"spring.jms.client-id=orders", "spring.jms.subscription-durable=true"};
+        ListeningReplica first = startLeader(durable);
+        ListeningReplica second = start(ListenerContract::finish, durable);
+        handleOneMore(first);
+        first.lease().stepDown();
+        handleOneMore(second);
+        second.lease().stepDown();
+        handleOneMore(first);
+    }
+
     @Test
     void onlyWhatIsNamedFollows() {
         DefaultMessageListenerContainer container = configure(new DefaultMessageListenerContainer());

@@ -73,8 +73,8 @@ class LeasePageTest {
                 browser.picture(390, 844, colors, PICTURES.resolve(colors + "-narrow.png"));
             }
             second.close();
-            await().untilAsserted(() -> assertThat(browser.text())
-                    .contains("This instance doesn't answer any more. What you see is from"));
+            await().untilAsserted(() ->
+                    assertThat(browser.text()).contains("This instance doesn't answer any more. What you see is from"));
         }
     }
 
@@ -92,17 +92,17 @@ class LeasePageTest {
                     Application third = start("host-3", known)) {
                 third.lease().rest(Duration.ofHours(1));
                 browser.open("http://localhost:" + second.port() + "/actuator/lease/ui");
-                await().untilAsserted(() -> assertThat(browser.text())
-                        .contains("host-2 is ready to take over", "host-3 rests"));
-                await().atMost(Duration.ofMinutes(10)).until(() -> browser.text().contains(PICTURED));
+                await().untilAsserted(() ->
+                        assertThat(browser.text()).contains("host-2 is ready to take over", "host-3 rests"));
+                await().atMost(Duration.ofMinutes(10))
+                        .until(() -> browser.text().contains(PICTURED));
                 for (String colors : List.of("light", "dark")) {
                     browser.picture(1280, 720, colors, PICTURES.resolve("instances-" + colors + "-wide.png"));
                     browser.picture(390, 1100, colors, PICTURES.resolve("instances-" + colors + "-narrow.png"));
                 }
             }
             browser.open("http://localhost:" + first.port() + "/actuator/lease/ui");
-            await().untilAsserted(() -> assertThat(browser.text())
-                    .contains("No other instance could take over"));
+            await().untilAsserted(() -> assertThat(browser.text()).contains("No other instance could take over"));
             browser.picture(1280, 1000, "light", PICTURES.resolve("alone-wide.png"));
         }
     }
@@ -122,7 +122,8 @@ class LeasePageTest {
             browser.picture(1280, 720, "light", PICTURES.resolve("partitions-wide.png"));
             browser.picture(390, 844, "dark", PICTURES.resolve("partitions-narrow.png"));
             first.close();
-            await().untilAsserted(() -> assertThat(browser.text()).contains("12 partitions on 1 instance", "works on 12"));
+            await().untilAsserted(
+                            () -> assertThat(browser.text()).contains("12 partitions on 1 instance", "works on 12"));
         }
     }
 

@@ -3,9 +3,9 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.redis.RedisServer;
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.redis.RedisServer;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.redis.GuardedStreamMessageListenerContainer;
 import io.leasehold.store.LeaseStore;

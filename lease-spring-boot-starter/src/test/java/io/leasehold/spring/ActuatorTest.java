@@ -14,16 +14,20 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
@@ -97,6 +101,18 @@ class ActuatorTest {
         }
     }
 
+    /** Otherwise a standby would be out of service there, too. */
+    @Test
+    void aGroupHasTheLeadersHealthOnlyIfItNamesIt() throws Exception {
+        String group = "management.endpoint.health.group.";
+        try (Application standby = standby(
+                LEADER, group + "all.include=*", group + "most.exclude=lease", group + "own.include=leaseLeader")) {
+            assertThat(standby.get("/health/all").statusCode()).isEqualTo(200);
+            assertThat(standby.get("/health/most").statusCode()).isEqualTo(200);
+            assertThat(standby.get("/health/own").statusCode()).isEqualTo(503);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"liveness", "readiness"})
     void theLeaseIsNoPartOfTheProbes(String probe) throws Exception {
@@ -106,6 +122,24 @@ class ActuatorTest {
             assertThat(List.of(probe + "State", "lease", "leaseLeader"))
                     .filteredOn(group::isMember)
                     .containsExactly(probe + "State");
+        }
+    }
+
+    @Test
+    void eachOfSeveralLeasesHasAPathForItsLeader(@TempDir Path directory) throws Exception {
+        try (Application application = new Application(
+                store,
+                LEADER,
+                "management.endpoint.health.show-details=never",
+                "lease.file.path=" + directory,
+                "lease.leases.orders.ttl=20s",
+                "lease.leases.invoices.ttl=20s")) {
+            BeanFactoryAnnotationUtils.qualifiedBeanOfType(
+                            application.context.getBeanFactory(), LeaderLease.class, "invoices")
+                    .rest(Duration.ofHours(1));
+            String leaders = "/health/leader/leaseLeader/";
+            await().until(() -> application.get(leaders + "orders").statusCode() == 200
+                    && application.get(leaders + "invoices").statusCode() == 503);
         }
     }
 
@@ -209,9 +243,10 @@ class ActuatorTest {
 
         @Override
         public void close() throws Exception {
-            LeaderLease lease = lease();
+            Collection<LeaderLease> leases =
+                    context.getBeansOfType(LeaderLease.class).values();
             context.close();
-            await().until(() -> lease.status().phase() == Phase.CLOSED);
+            await().until(() -> leases.stream().allMatch(lease -> lease.status().phase() == Phase.CLOSED));
             for (AutoCloseable other : alsoClosed) {
                 other.close();
             }

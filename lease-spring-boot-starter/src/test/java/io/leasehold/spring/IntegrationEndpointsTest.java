@@ -23,12 +23,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.integration.annotation.InboundChannelAdapter;
+import org.springframework.integration.annotation.Role;
 import org.springframework.integration.channel.DirectChannel;
+import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.config.EnableIntegration;
 import org.springframework.integration.endpoint.EventDrivenConsumer;
 import org.springframework.integration.endpoint.MessageProducerSupport;
@@ -92,7 +98,7 @@ class IntegrationEndpointsTest {
 
     @Test
     void eventsComeInPairsAndEndpointsStartAndStopOnceInEachTerm() {
-        try (Replica replica = start("orders")) {
+        try (Replica replica = start("orders", Replica::shortTerms)) {
             Feed feed = feed(replica);
             Events events = replica.context().getBean(Events.class);
             for (int term = 1; term <= 5; term++) {
@@ -156,6 +162,52 @@ class IntegrationEndpointsTest {
     }
 
     @Test
+    void aMessageOnItsWayToTheNextEndpointGetsThere() {
+        CountDownLatch proceed = new CountDownLatch(1);
+        try (Replica replica = start("orders", context -> {
+            context.registerBean("next", DirectChannel.class);
+            context.registerBean("last", EventDrivenConsumer.class, () -> consumer(context, "next", "orders"));
+        })) {
+            Feed feed = feed(replica);
+            await().until(feed::isRunning);
+            work = text -> {
+                if (text.equals("first")) {
+                    join(proceed);
+                    boolean unused = replica.context()
+                            .getBean("next", DirectChannel.class)
+                            .send(new GenericMessage<>("second"));
+                }
+            };
+            CompletableFuture<Void> emitted = CompletableFuture.runAsync(() -> feed.emit("first"));
+            await().until(() -> replica.listeners().inFlight() == 1);
+            replica.lease().stepDown();
+            await().until(() -> !feed.isRunning());
+            proceed.countDown();
+            emitted.join();
+            assertThat(handled).containsExactly("second", "first");
+        }
+    }
+
+    @Test
+    void aPolledMessageIsNotInterrupted() {
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
+        work = text -> {
+            begun.countDown();
+            join(proceed);
+        };
+        try (Replica replica = start("orders", context -> registerPoller(context, new AtomicInteger()))) {
+            join(begun);
+            replica.lease().stepDown();
+            await().during(Duration.ofMillis(300))
+                    .until(() -> replica.listeners().inFlight() == 1);
+            proceed.countDown();
+            await().until(() -> replica.listeners().stage() == Stage.HELD_BACK);
+            assertThat(handled).isNotEmpty();
+        }
+    }
+
+    @Test
     void aLateMessageOfAnAdaptersOwnThreadIsRefusedAndCounted(CapturedOutput output) {
         holdElsewhere();
         try (Replica replica = start("orders")) {
@@ -188,14 +240,7 @@ class IntegrationEndpointsTest {
     void aSourceIsPolledOnTheLeaderOnly() {
         holdElsewhere();
         AtomicInteger polls = new AtomicInteger();
-        try (Replica replica = start(
-                "orders",
-                context -> context.registerBean("poller", Poller.class, () -> {
-                    Poller poller = new Poller(polls);
-                    poller.setOutputChannel(context.getBean("input", DirectChannel.class));
-                    poller.setRole("orders");
-                    return poller;
-                }))) {
+        try (Replica replica = start("orders", context -> registerPoller(context, polls))) {
             Poller poller = replica.context().getBean(Poller.class);
             assertThat(poller.isRunning()).isFalse();
             assertThat(polls).hasValue(0);
@@ -205,6 +250,25 @@ class IntegrationEndpointsTest {
             assertThat(feed(replica).isRunning()).isTrue();
         }
         assertThat(polls).hasPositiveValue();
+    }
+
+    @Test
+    void anAnnotatedSourceIsPolledOnTheLeaderOnly() {
+        holdElsewhere();
+        new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withConfiguration(AutoConfigurations.of(IntegrationAutoConfiguration.class))
+                .withPropertyValues(Replica.PROPERTIES)
+                .withPropertyValues("lease.listeners=role:orders")
+                .withBean(LeaseStore.class, () -> store)
+                .withBean("input", QueueChannel.class)
+                .withBean(AnnotatedSource.class)
+                .run(context -> {
+                    AnnotatedSource source = context.getBean(AnnotatedSource.class);
+                    await().during(Duration.ofMillis(300)).until(() -> source.polls.get() == 0);
+                    other.close();
+                    await().until(() -> source.polls.get() > 0);
+                });
     }
 
     @Test
@@ -226,7 +290,7 @@ class IntegrationEndpointsTest {
     @Test
     void aListenerOfTheRevocationThatHangsIsReportedAndLeavesTheLeaseToRunOut() {
         CountDownLatch proceed = new CountDownLatch(1);
-        try (Replica replica = start("orders")) {
+        try (Replica replica = start("orders", Replica::shortTerms)) {
             replica.context().getBean(Events.class).onRevoked = () -> join(proceed);
             await().until(feed(replica)::isRunning);
             other.start();
@@ -277,6 +341,15 @@ class IntegrationEndpointsTest {
         return consumer;
     }
 
+    private static void registerPoller(GenericApplicationContext context, AtomicInteger polls) {
+        context.registerBean("poller", Poller.class, () -> {
+            Poller poller = new Poller(polls);
+            poller.setOutputChannel(context.getBean("input", DirectChannel.class));
+            poller.setRole("orders");
+            return poller;
+        });
+    }
+
     private static Feed feed(Replica replica) {
         return replica.context().getBean(Feed.class);
     }
@@ -322,6 +395,18 @@ class IntegrationEndpointsTest {
                 polls.incrementAndGet();
                 return new GenericMessage<>("polled");
             });
+        }
+    }
+
+    static final class AnnotatedSource {
+        private final AtomicInteger polls = new AtomicInteger();
+
+        @Role("orders")
+        @InboundChannelAdapter(
+                channel = "input",
+                poller = @org.springframework.integration.annotation.Poller(fixedDelay = "10"))
+        String poll() {
+            return "polled " + polls.incrementAndGet();
         }
     }
 

@@ -11,6 +11,9 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -18,8 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +44,7 @@ import org.springframework.jms.listener.DefaultMessageListenerContainer;
 @ExtendWith(OutputCaptureExtension.class)
 class LeaderLifecycleTest {
     static final LeaseSettings SETTINGS = LeaseSettings.builder("orders")
-            .ttl(Duration.ofSeconds(2))
+            .ttl(Duration.ofSeconds(60))
             .renewInterval(Duration.ofMillis(150))
             .drainTimeout(Duration.ofMillis(700))
             .build();
@@ -137,8 +142,7 @@ class LeaderLifecycleTest {
         container.onStop(stopped::add);
         Replica replica = Replica.start(
                 store,
-                context -> TestPropertyValues.of("lease.ttl=60s", "lease.drain-timeout=20s")
-                        .applyTo(context),
+                context -> TestPropertyValues.of("lease.drain-timeout=20s").applyTo(context),
                 container);
         await().until(() -> replica.listeners().stage() == Stage.STARTED);
 
@@ -156,7 +160,7 @@ class LeaderLifecycleTest {
     void aStopThatIsNotConfirmedLeavesTheLeaseToRunOut(CapturedOutput output) {
         CompletableFuture<Runnable> stopped = new CompletableFuture<>();
         container.onStop(stopped::complete);
-        try (Replica replica = Replica.start(store, container)) {
+        try (Replica replica = Replica.start(store, Replica::shortTerms, container)) {
             await().until(container::isRunning);
             other.start();
 
@@ -177,8 +181,7 @@ class LeaderLifecycleTest {
         CountDownLatch hang = new CountDownLatch(1);
         container.onStart(() -> awaitQuietly(hang));
         // A start is waited for as long as a ttl, which is longer than this test waits.
-        try (Replica replica = Replica.start(
-                store, context -> TestPropertyValues.of("lease.ttl=60s").applyTo(context), container)) {
+        try (Replica replica = Replica.start(store, container)) {
             await().until(container::isRunning);
 
             replica.lease().stepDown();
@@ -259,6 +262,46 @@ class LeaderLifecycleTest {
         try (Replica unused = Replica.start(store, container)) {
             container.start();
             await().until(() -> container.calls().contains("stopped"));
+        }
+    }
+
+    @Test
+    void aContainerThatIsRegisteredAgainIsHeldBackToo() {
+        other.start();
+        await().until(other::isHeld);
+        List<FakeContainer> registered = new CopyOnWriteArrayList<>(List.of(container));
+        ListenerSource source = () -> registered.stream().map(each -> new ListenerContainer(each.name(), each));
+        try (Replica unused =
+                Replica.start(store, context -> context.registerBean(ListenerSource.class, () -> source))) {
+            FakeContainer again = new FakeContainer("container");
+            registered.set(0, again);
+            again.start();
+            await().until(() -> again.calls().contains("stopped"));
+            assertThat(container.calls()).isEmpty();
+        }
+    }
+
+    @Test
+    void aContextThatStartsAgainWaitsForTheElection() {
+        try (Replica replica = Replica.start(store, container)) {
+            for (int i = 0; i < 5; i++) {
+                replica.context().stop();
+                replica.context().start();
+                assertThat(replica.lease().isHeld()).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void whatFollowsTheLeaseStartsWithTheClassLoaderOfItsContext() throws IOException {
+        AtomicReference<@Nullable ClassLoader> seen = new AtomicReference<>();
+        container.onStart(() -> seen.set(Thread.currentThread().getContextClassLoader()));
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try (URLClassLoader own = new URLClassLoader(new URL[0], before);
+                Replica replica = Replica.start(store, context -> context.setClassLoader(own), container)) {
+            await().until(container::isRunning);
+            assertThat(replica.context().getClassLoader()).isSameAs(own);
+            await().untilAtomic(seen, loader -> assertThat(loader).isSameAs(own));
         }
     }
 

@@ -7,13 +7,16 @@ import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.autoconfigure.PackagePrivateWork;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
+import jakarta.annotation.PostConstruct;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -50,7 +53,7 @@ class LeaderOnlyTest {
     private ApplicationContextRunner runner() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-                .withPropertyValues(Replica.SHORT)
+                .withPropertyValues(Replica.PROPERTIES)
                 .withBean(LeaseStore.class, () -> store);
     }
 
@@ -65,7 +68,7 @@ class LeaderOnlyTest {
             assertThat(listeners(standby).skippedCalls()).isEqualTo(2);
 
             other.close();
-            await().until(standby.getBean(LeaderLease.class)::isHeld);
+            await().until(() -> listeners(standby).stage() == Stage.STARTED);
             work.run();
             assertThat(work.find()).contains("found");
             assertThat(work.calls()).isEqualTo(2);
@@ -91,41 +94,46 @@ class LeaderOnlyTest {
     @Test
     void theLeaseIsNotReleasedBeforeACallReturns() {
         CountDownLatch proceed = new CountDownLatch(1);
-        runner().withBean(Work.class).withUserConfiguration(Asynchronous.class).run(leader -> {
-            LeaderLease lease = leader.getBean(LeaderLease.class);
-            Work work = leader.getBean(Work.class);
-            await().until(lease::isHeld);
-            work.runAsynchronously(proceed);
-            await().until(() -> work.calls() == 1);
-            other.start();
+        runner().withPropertyValues("lease.drain-timeout=20s")
+                .withBean(Work.class)
+                .withUserConfiguration(Asynchronous.class)
+                .run(leader -> {
+                    LeaderLease lease = leader.getBean(LeaderLease.class);
+                    Work work = leader.getBean(Work.class);
+                    await().until(lease::isHeld);
+                    work.runAsynchronously(proceed);
+                    await().until(() -> work.calls() == 1);
+                    other.start();
 
-            lease.stepDown();
-            await().until(() -> listeners(leader).stage() == Stage.STOPPING);
-            assertThat(listeners(leader).inFlight()).isEqualTo(1);
-            assertThat(other.isHeld()).isFalse();
-            work.run();
-            assertThat(work.calls()).isEqualTo(1);
+                    lease.stepDown();
+                    await().until(() -> listeners(leader).stage() == Stage.STOPPING);
+                    assertThat(listeners(leader).inFlight()).isEqualTo(1);
+                    assertThat(other.isHeld()).isFalse();
+                    work.run();
+                    assertThat(work.calls()).isEqualTo(1);
 
-            proceed.countDown();
-            await().until(other::isHeld);
-            assertThat(work.finished()).isEqualTo(1);
-        });
+                    proceed.countDown();
+                    await().until(other::isHeld);
+                    assertThat(work.finished()).isEqualTo(1);
+                });
     }
 
     @Test
     void whatACallCallsIsNotSkippedWhileTheLeaseIsHeld() {
-        runner().withPropertyValues("lease.ttl=60s").withBean(Work.class).run(leader -> {
-            LeaderLease lease = leader.getBean(LeaderLease.class);
-            Work work = leader.getBean(Work.class);
-            await().until(lease::isHeld);
-            work.give(() -> {
-                lease.stepDown();
-                await().until(() -> listeners(leader).stage() == Stage.STOPPING);
-                work.run();
-            });
-            assertThat(work.calls()).isEqualTo(1);
-            assertThat(listeners(leader).skippedCalls()).isZero();
-        });
+        runner().withPropertyValues("lease.drain-timeout=20s")
+                .withBean(Work.class)
+                .run(leader -> {
+                    LeaderLease lease = leader.getBean(LeaderLease.class);
+                    Work work = leader.getBean(Work.class);
+                    await().until(lease::isHeld);
+                    work.give(() -> {
+                        lease.stepDown();
+                        await().until(() -> listeners(leader).stage() == Stage.STOPPING);
+                        work.run();
+                    });
+                    assertThat(work.calls()).isEqualTo(1);
+                    assertThat(listeners(leader).skippedCalls()).isZero();
+                });
     }
 
     @Test
@@ -159,6 +167,25 @@ class LeaderOnlyTest {
     }
 
     @Test
+    void aMethodThatTwoClassesInheritFollowsTheLeaseOfEach() {
+        severalLeases()
+                .withBean(OrdersPoller.class)
+                .withBean(InvoicesPoller.class)
+                .run(context -> {
+                    LeaderLease orders = context.getBean("leasehold.orders.leaderLease", LeaderLease.class);
+                    LeaderLease invoices = context.getBean("leasehold.invoices.leaderLease", LeaderLease.class);
+                    await().until(() -> orders.isHeld() && invoices.isHeld());
+                    orders.stepDown();
+                    await().until(() -> !orders.isHeld());
+                    for (InheritedWork work :
+                            List.of(context.getBean(InvoicesPoller.class), context.getBean(OrdersPoller.class))) {
+                        work.run();
+                        assertThat(work.calls()).isEqualTo(work instanceof InvoicesPoller ? 1 : 0);
+                    }
+                });
+    }
+
+    @Test
     void whichOfSeveralLeasesHasToBeSaid() {
         severalLeases()
                 .withBean(Work.class)
@@ -174,25 +201,49 @@ class LeaderOnlyTest {
                         .hasMessageContaining("names the lease 'orders', and the leases are [invoices]"));
     }
 
+    private void assertRefused(Class<?> type, String message) {
+        runner().withBean(type)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .isInstanceOf(LeaseConfigurationException.class)
+                        .hasMessageContaining(message));
+    }
+
     @Test
     void whatWouldHaveNoEffectIsRefused() {
-        for (Class<?> type : List.of(PrivateWork.class, FinalWork.class, FinalMethod.class, StaticMethod.class)) {
-            runner().withBean(type)
-                    .run(context -> assertThat(context)
-                            .getFailure()
-                            .rootCause()
-                            .isInstanceOf(LeaseConfigurationException.class)
-                            .hasMessageContaining("has no effect"));
+        for (Class<?> type : List.of(
+                PrivateWork.class,
+                FinalWork.class,
+                FinalMethod.class,
+                StaticMethod.class,
+                Initialization.class,
+                ForeignWork.class)) {
+            assertRefused(type, "has no effect");
         }
     }
 
     @Test
+    void aMethodThatRunsOnceAfterTheStartIsRefused() {
+        assertRefused(OnceAfterTheStart.class, "scheduled to run once");
+    }
+
+    @Test
+    void whatTheLeaderDoesWhenTheApplicationStartsIsNotSkipped() {
+        runner().withUserConfiguration(Scheduling.class)
+                .withBean(DailyWork.class)
+                .withBean(Work.class)
+                .run(leader -> {
+                    leader.getBean(Work.class).run();
+                    assertThat(leader.getBean(Work.class).calls()).isEqualTo(1);
+                    await().until(() -> leader.getBean(DailyWork.class).calls() == 1);
+                    assertThat(listeners(leader).skippedCalls()).isZero();
+                });
+    }
+
+    @Test
     void aMethodThatHasToReturnSomethingIsRefused() {
-        runner().withBean(Returning.class)
-                .run(context -> assertThat(context)
-                        .getFailure()
-                        .rootCause()
-                        .hasMessageContaining("Returning.count, which returns int"));
+        assertRefused(Returning.class, "Returning.count, which returns int");
     }
 
     @Test
@@ -275,6 +326,25 @@ class LeaderOnlyTest {
         }
     }
 
+    abstract static class InheritedWork {
+        private final AtomicInteger calls = new AtomicInteger();
+
+        @Scheduled(fixedDelay = 20)
+        public void run() {
+            calls.incrementAndGet();
+        }
+
+        public int calls() {
+            return calls.get();
+        }
+    }
+
+    @LeaderOnly("orders")
+    static class OrdersPoller extends InheritedWork {}
+
+    @LeaderOnly("invoices")
+    static class InvoicesPoller extends InheritedWork {}
+
     static class OrdersWork {
         private final AtomicInteger calls = new AtomicInteger();
 
@@ -307,6 +377,34 @@ class LeaderOnlyTest {
     static class StaticMethod {
         @LeaderOnly
         public static void run() {}
+    }
+
+    static class Initialization {
+        @LeaderOnly
+        @PostConstruct
+        public void run() {}
+    }
+
+    static class ForeignWork extends PackagePrivateWork {}
+
+    static class OnceAfterTheStart {
+        @LeaderOnly
+        @Scheduled(initialDelay = 0)
+        public void run() {}
+    }
+
+    static class DailyWork {
+        private final AtomicInteger calls = new AtomicInteger();
+
+        @LeaderOnly
+        @Scheduled(fixedDelay = 1, timeUnit = TimeUnit.DAYS)
+        public void run() {
+            calls.incrementAndGet();
+        }
+
+        public int calls() {
+            return calls.get();
+        }
     }
 
     static class Returning {

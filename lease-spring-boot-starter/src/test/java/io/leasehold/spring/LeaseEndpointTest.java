@@ -136,7 +136,7 @@ class LeaseEndpointTest {
             assertThat(first.get("/leasestate/orders").body()).isEqualTo("{\"last\":\"17\"}");
             assertThat(first.get("/lease/other").statusCode()).isEqualTo(404);
             assertThat(post(first, "/lease/orders", "{\"rest\":\"1h\"}").body())
-                    .contains(second.lease().status().holder() + " leads with epoch 2");
+                    .contains(second.lease().status().holder() + " leads with epoch 2. This instance rests for 1h");
         }
     }
 
@@ -172,7 +172,8 @@ class LeaseEndpointTest {
                     .containsEntry("role", "standby")
                     .extractingByKey("restsUntil")
                     .isNotNull();
-            assertThat(post(only, "/lease/orders", "{\"rest\":\"2h\"}").body()).contains("This instance didn't lead");
+            assertThat(post(only, "/lease/orders", "{\"rest\":\"2h\"}").body())
+                    .contains("This instance didn't lead. This instance rests for 2h");
             assertThat(only.lease().status().resting()).isGreaterThan(Duration.ofHours(1));
             assertThat(post(only, "/lease/orders", "{\"rest\":\"0s\"}").body())
                     .contains("This instance takes part again");
@@ -189,6 +190,9 @@ class LeaseEndpointTest {
             HttpResponse<String> tooLong = post(leader, "/lease/orders", "{\"rest\":\"400d\"}");
             assertThat(tooLong.statusCode()).isEqualTo(400);
             assertThat(tooLong.body()).contains("365 days");
+            HttpResponse<String> unclear = post(leader, "/lease/orders", "{\"rest\":\"30\"}");
+            assertThat(unclear.statusCode()).isEqualTo(400);
+            assertThat(unclear.body()).contains("30, needs a unit");
             assertThat(leader.lease().isHeld()).isTrue();
         }
     }

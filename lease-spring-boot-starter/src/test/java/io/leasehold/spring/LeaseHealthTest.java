@@ -115,13 +115,13 @@ class LeaseHealthTest {
 
     @Test
     void aHolderThatCannotConfirmIsUpUntilItsDrainPoint() {
-        try (Replica holder = Replica.start(store, container)) {
+        try (Replica holder = Replica.start(store, Replica::shortTerms, container)) {
             awaitStarted(holder);
             store.failing = true;
             await().until(() -> Boolean.FALSE.equals(health(holder).getDetails().get("confirmed")));
             await().until(() -> health(holder).getStatus().equals(Status.UNKNOWN));
-            assertThat(container.isRunning()).isFalse();
-            assertThat(holder.events().published()).hasSize(2);
+            await().until(() -> !container.isRunning());
+            await().until(() -> holder.events().published().size() == 2);
         }
     }
 
@@ -185,8 +185,7 @@ class LeaseHealthTest {
                 store,
                 context -> {
                     // The lease must not look at its state by itself meanwhile.
-                    TestPropertyValues.of("lease.ttl=60s", "lease.renew-interval=10s")
-                            .applyTo(context);
+                    TestPropertyValues.of("lease.renew-interval=10s").applyTo(context);
                     context.registerBean(StateStore.class, () -> state);
                 },
                 container)) {

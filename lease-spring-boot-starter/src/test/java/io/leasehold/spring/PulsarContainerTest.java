@@ -11,6 +11,7 @@ import static org.mockito.Mockito.when;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.List;
@@ -119,7 +120,7 @@ class PulsarContainerTest {
             assertThat(replica.listeners().refusedMessages()).isEqualTo(4);
 
             other.close();
-            await().until(() -> replica.lease().isHeld());
+            await().until(() -> replica.listeners().stage() == Stage.STARTED);
             deliveries.forEach(Runnable::run);
             assertThat(handled).containsExactly("record", "acknowledging", "batch", "acknowledging batch");
         }

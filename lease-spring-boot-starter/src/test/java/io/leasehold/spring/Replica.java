@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.annotation.Configurations;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DeferredImportSelector;
@@ -23,10 +24,15 @@ import org.springframework.core.type.AnnotationMetadata;
 /** An application with a lease in memory and containers that are driven by hand. */
 record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events events) implements AutoCloseable {
 
-    /** Two seconds, with almost a second from the claim to the drain point for a machine that is slow. */
-    static final String[] SHORT = {
-        "lease.name=orders", "lease.ttl=2s", "lease.renew-interval=150ms", "lease.drain-timeout=700ms",
+    /** The ttl is long, so that a slow machine ends no term. */
+    static final String[] PROPERTIES = {
+        "lease.name=orders", "lease.ttl=60s", "lease.renew-interval=150ms", "lease.drain-timeout=700ms",
     };
+
+    /** For a test that waits for a term to run out. */
+    static void shortTerms(GenericApplicationContext context) {
+        TestPropertyValues.of("lease.ttl=4s").applyTo(context);
+    }
 
     static Replica start(LeaseStore store, FakeContainer... containers) {
         return start(store, context -> {}, containers);
@@ -39,7 +45,7 @@ record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events
                 List.of(containers).stream().map(FakeContainer::name).toList();
         ConfigurableApplicationContext context = new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)
-                .properties(SHORT)
+                .properties(PROPERTIES)
                 .properties(
                         "spring.main.banner-mode=off",
                         "lease.listeners=" + (names.isEmpty() ? "*" : String.join(",", names)))

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
 
 @ExtendWith(OutputCaptureExtension.class)
 class StartRetryTest {
@@ -79,7 +80,10 @@ class StartRetryTest {
 
     @Test
     void aSurrenderDoesNotWaitForTheNextAttempt() {
-        try (Replica replica = Replica.start(store, broken)) {
+        try (Replica replica = Replica.start(
+                store,
+                context -> TestPropertyValues.of("lease.start-attempts=1000").applyTo(context),
+                broken)) {
             await().until(() -> !broken.calls().isEmpty());
 
             replica.lease().stepDown();

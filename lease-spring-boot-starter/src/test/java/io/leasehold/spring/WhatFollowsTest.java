@@ -32,6 +32,7 @@ import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.messaging.handler.annotation.MessageMapping;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Nothing follows a lease unless it is told to. The lease is held elsewhere, so that whatever follows it does not run. */
@@ -41,7 +42,7 @@ class WhatFollowsTest {
     private final LeaderLease other = new LeaderLease(LeaderLifecycleTest.SETTINGS, store, null);
     private final ApplicationContextRunner standby = new ApplicationContextRunner()
             .withUserConfiguration(Replica.Application.class, Jms.class)
-            .withPropertyValues(Replica.SHORT)
+            .withPropertyValues(Replica.PROPERTIES)
             .withPropertyValues("listener.id=payments")
             .withBean(io.leasehold.store.LeaseStore.class, () -> store);
 
@@ -62,9 +63,20 @@ class WhatFollowsTest {
                     .containsExactly("audit");
             assertThat(output)
                     .containsOnlyOnce("Nothing follows a lease")
-                    .contains("the listener containers [audit]")
+                    .contains("every instance runs everything, including [audit]")
                     .contains("annotate its method with @LeaderOnly");
         });
+    }
+
+    @Test
+    void scheduledMethodsThatEveryInstanceRunsAreNamed(CapturedOutput output) {
+        standby.withBean(Cleanup.class)
+                .withBean(Payments.class)
+                .run(context -> assertThat(output).doesNotContain("WhatFollowsTest.Cleanup.run"));
+        standby.withUserConfiguration(Scheduling.class)
+                .withBean(Cleanup.class)
+                .withBean(Payments.class)
+                .run(context -> assertThat(output).contains("every instance runs [WhatFollowsTest.Cleanup.run]"));
     }
 
     @Test
@@ -73,8 +85,7 @@ class WhatFollowsTest {
             JmsListenerEndpointRegistry registry = context.getBean(JmsListenerEndpointRegistry.class);
             assertThat(running(registry)).containsExactly("audit");
             assertThat(output)
-                    .containsOnlyOnce("Only the leader of orders runs [payments]; every instance runs the listener"
-                            + " containers [audit]");
+                    .containsOnlyOnce("Only the leader of orders runs [payments]; every instance runs [audit]");
 
             other.close();
             await().until(() -> running(registry).size() == 2);
@@ -273,4 +284,13 @@ class WhatFollowsTest {
             }
         }
     }
+
+    static class Cleanup {
+        @Scheduled(fixedDelay = 60_000)
+        void run() {}
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableScheduling
+    static class Scheduling {}
 }

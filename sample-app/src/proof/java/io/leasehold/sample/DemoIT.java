@@ -73,8 +73,12 @@ class DemoIT {
             if (page.find()) {
                 HttpRequest json =
                         HttpRequest.newBuilder(URI.create(page.group(1))).build();
-                if (client.send(json, BodyHandlers.ofString()).body().contains("\"epoch\":2")) {
-                    return true;
+                try {
+                    if (client.send(json, BodyHandlers.ofString()).body().contains("\"epoch\":2")) {
+                        return true;
+                    }
+                } catch (IOException e) {
+                    // The page ends with the demo.
                 }
             }
             Thread.sleep(100);

@@ -136,7 +136,11 @@ class StoreProfilesIT {
     @Test
     void aLeaseInKubernetes() throws Exception {
         KubernetesMockServer server = new KubernetesMockServer(
-                new Context(), new MockWebServer(), new HashMap<>(), new UnhinderedDispatcher(new KubernetesCrudDispatcher()), false);
+                new Context(),
+                new MockWebServer(),
+                new HashMap<>(),
+                new UnhinderedDispatcher(new KubernetesCrudDispatcher()),
+                false);
         REQUEST_LOG.setLevel(Level.WARNING);
         server.init();
         try {

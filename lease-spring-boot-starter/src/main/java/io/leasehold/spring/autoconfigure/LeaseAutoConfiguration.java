@@ -29,8 +29,11 @@ import org.springframework.core.env.Environment;
  *
  * <p>If the application brings its own {@link LeaseStore}, there is a state only if it brings a {@link StateStore} too, or
  * sets a store or a path for it.
+ *
+ * <p>Comes after Spring Integration's auto-configuration, so that the endpoints of annotated methods exist when the leases look
+ * for them.
  */
-@AutoConfiguration
+@AutoConfiguration(afterName = "org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration")
 @ConditionalOnBooleanProperty(name = "lease.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(LeaseProperties.class)
 @Import(LeasesRegistrar.class)

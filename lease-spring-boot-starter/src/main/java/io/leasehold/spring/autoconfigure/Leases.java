@@ -128,7 +128,7 @@ final class Leases {
         Partitions.Stores first = stores(settings.named(settings.name() + FIRST));
         Partitions.Handler handler = shared.size() == 1 ? new Partitions.Handler() {} : new LeaseSpread(shared);
         Partitions partitions = partitions(settings, shared.size(), first, handler);
-        partitions.logWarningsOnly();
+        partitions.useAsHint();
         return new KnownInstances(partitions, shared);
     }
 

@@ -6,15 +6,16 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.RuntimeBeanReference;
 import org.springframework.beans.factory.support.AutowireCandidateQualifier;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
@@ -32,15 +33,16 @@ import org.springframework.util.StringUtils;
  */
 final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
     private final Environment environment;
-    private final ListableBeanFactory beans;
+    private final ConfigurableListableBeanFactory beans;
 
     LeasesRegistrar(Environment environment, BeanFactory beans) {
         this.environment = environment;
-        this.beans = (ListableBeanFactory) beans;
+        this.beans = (ConfigurableListableBeanFactory) beans;
     }
 
     @Override
     public void registerBeanDefinitions(AnnotationMetadata importing, BeanDefinitionRegistry registry) {
+        requireNoneInParent();
         Map<String, LeaseProperties.Named> leases = Binder.get(environment)
                 .bind("lease.leases", Bindable.mapOf(String.class, LeaseProperties.Named.class))
                 .orElse(Map.of());
@@ -55,6 +57,17 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
                 one.registerPartitions(name);
             }
         });
+    }
+
+    /** The beans of the parent would follow other leases than those of this context, or none. */
+    private void requireNoneInParent() {
+        BeanFactory parent = beans.getParentBeanFactory();
+        if (parent != null && parent.containsBean(Leases.BEAN)) {
+            throw new LeaseConfigurationException(
+                    "This application context and its parent both have leases, which would compete with each other.",
+                    "Exclude LeaseAutoConfiguration from one of them. Keep it in the one with the listeners and the"
+                            + " @LeaderOnly methods.");
+        }
     }
 
     private boolean keepsState(boolean ownStore) {

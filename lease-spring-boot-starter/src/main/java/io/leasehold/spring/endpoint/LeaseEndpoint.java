@@ -72,32 +72,39 @@ final class LeaseEndpoint {
     /**
      * Makes this instance step down, and waits for the next leader.
      *
-     * @param rest how long this instance may not lead, whether it leads now or not; zero lets it take part again
+     * @param rest how long this instance may not lead, such as {@code 2h}, whether it leads now or not; {@code 0s} lets it take
+     *     part again
      */
     @WriteOperation
-    WebEndpointResponse<Answer> stepDown(@Selector String name, @Nullable Duration rest) throws InterruptedException {
+    WebEndpointResponse<Answer> stepDown(@Selector String name, @Nullable String rest) throws InterruptedException {
         LeaderLease lease = find(lifecycles, name);
         if (lease == null) {
             return Answer.unknown(name);
         }
         long epoch = lease.current().map(Lease::epoch).orElse(0L);
+        String rests = "";
         try {
             if (rest == null) {
                 lease.stepDown();
             } else {
-                lease.rest(rest);
+                Duration time = time(rest);
+                lease.rest(time);
+                if (time.isZero()) {
+                    return Answer.of("This instance takes part again", lease);
+                }
+                rests = ". This instance rests for " + rest;
             }
         } catch (IllegalArgumentException e) {
             return Answer.refused(WebEndpointResponse.STATUS_BAD_REQUEST, String.valueOf(e.getMessage()));
         }
-        if (rest != null && rest.isZero()) {
-            return Answer.of("This instance takes part again", lease);
+        return Answer.of((epoch == 0 ? "This instance didn't lead" : awaitSuccessor(lease, epoch)) + rests, lease);
+    }
+
+    private static Duration time(String rest) {
+        if (rest.matches("[+-]?[0-9]+")) {
+            throw new IllegalArgumentException("The time to rest, " + rest + ", needs a unit, such as " + rest + "m");
         }
-        if (epoch == 0) {
-            String rests = rest == null ? "" : ", and won't for " + DurationStyle.SIMPLE.print(rest);
-            return Answer.of("This instance didn't lead" + rests, lease);
-        }
-        return Answer.of(awaitSuccessor(lease, epoch), lease);
+        return DurationStyle.detectAndParse(rest);
     }
 
     private static String awaitSuccessor(LeaderLease lease, long epoch) throws InterruptedException {

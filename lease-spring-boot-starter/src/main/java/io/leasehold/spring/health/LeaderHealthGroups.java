@@ -12,11 +12,15 @@ import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
 
 /**
  * Keeps one contributor out of the application's own health, and puts it, alone, into a group: a standby is in good health
- * although it is out of service. A group of that name that the application has configured is left as it is.
+ * although it is out of service. Groups that name the contributor, or are named like this one, are left as they are.
  */
 final class LeaderHealthGroups implements HealthEndpointGroups {
+    /** A name that no group lists. */
+    private static final String ANY = LeaderHealthGroups.class.getName();
+
     private final HealthEndpointGroups groups;
     private final String name;
+    private final String contributor;
     private final HealthEndpointGroup primary;
     private final HealthEndpointGroup leader;
 
@@ -30,6 +34,7 @@ final class LeaderHealthGroups implements HealthEndpointGroups {
     LeaderHealthGroups(HealthEndpointGroups groups, String name, String contributor) {
         this.groups = groups;
         this.name = name;
+        this.contributor = contributor;
         this.primary = new Group(groups.getPrimary(), contributor, false);
         this.leader = new Group(groups.getPrimary(), contributor, true);
     }
@@ -49,10 +54,14 @@ final class LeaderHealthGroups implements HealthEndpointGroups {
     @Override
     public @Nullable HealthEndpointGroup get(String group) {
         HealthEndpointGroup configured = groups.get(group);
-        return configured == null && group.equals(name) ? leader : configured;
+        if (group.equals(name)) {
+            return configured == null ? leader : configured;
+        }
+        // A group that has everything has not asked for the contributor.
+        return configured == null || !configured.isMember(ANY) ? configured : new Group(configured, contributor, false);
     }
 
-    /** The primary group with, or the group of nothing but, the contributor. */
+    /** The given group without the contributor, or with nothing else. */
     private record Group(HealthEndpointGroup primary, String contributor, boolean alone)
             implements HealthEndpointGroup {
 
@@ -64,7 +73,7 @@ final class LeaderHealthGroups implements HealthEndpointGroups {
 
         @Override
         public boolean showComponents(SecurityContext security) {
-            return primary.showComponents(security);
+            return alone || primary.showComponents(security);
         }
 
         @Override

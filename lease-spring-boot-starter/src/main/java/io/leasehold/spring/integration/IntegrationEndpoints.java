@@ -13,6 +13,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.Phased;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.endpoint.AbstractPollingEndpoint;
 import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
@@ -20,8 +21,8 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
 /**
  * All endpoints of one role of Spring Integration, as one container: they start in the order of their phases and stop in the
  * reverse of it, so that what a source emits finds its consumers there. Spring Integration's own events go with that, in
- * strict pairs and never on a thread of the lease: granted once all have started, revoked before the first one is stopped.
- * Its role controller hears these events; what it does to the endpoints is done already, or done again here.
+ * strict pairs and never on a thread of the lease: granted once all have started, revoked once all have stopped. Its role
+ * controller hears these events, and would stop all endpoints at once, with messages on their way between them.
  */
 final class IntegrationEndpoints extends ListenerContainer {
     private static final Logger LOG = LoggerFactory.getLogger(IntegrationEndpoints.class);
@@ -71,17 +72,18 @@ final class IntegrationEndpoints extends ListenerContainer {
     @Override
     protected void stop(Runnable whenStopped) {
         stopping = true;
+        boolean revoked = granted;
+        granted = false;
         try {
-            if (granted) {
-                granted = false;
-                publish(new OnRevokedEvent(this, new LeaseContext(lease(), role), role));
-            }
             List<AbstractEndpoint> reversed = new ArrayList<>(endpoints);
             Collections.reverse(reversed);
             for (AbstractEndpoint endpoint : reversed) {
                 stop(endpoint);
                 // What a source has sent may be on its way to those that are stopped next.
                 awaitQuiet();
+            }
+            if (revoked) {
+                publish(new OnRevokedEvent(this, new LeaseContext(lease(), role), role));
             }
         } finally {
             stopping = false;
@@ -91,7 +93,19 @@ final class IntegrationEndpoints extends ListenerContainer {
 
     private void stop(AbstractEndpoint endpoint) {
         try {
-            endpoint.stop();
+            if (endpoint instanceof AbstractPollingEndpoint polling) {
+                // It would interrupt the message at hand.
+                long usual = polling.getMaxMessagesPerPoll();
+                polling.setMaxMessagesPerPoll(0);
+                try {
+                    awaitQuiet();
+                    polling.stop();
+                } finally {
+                    polling.setMaxMessagesPerPoll(usual);
+                }
+            } else {
+                endpoint.stop();
+            }
         } catch (RuntimeException e) {
             // It still counts as running, and so is stopped again.
             LOG.warn("Endpoint {} of role {} could not be stopped", endpoint.getComponentName(), role, e);

@@ -1,16 +1,11 @@
 package io.leasehold.spring.jms;
 
 import io.leasehold.spring.ListenerContainer;
-import jakarta.jms.JMSException;
-import jakarta.jms.Message;
-import jakarta.jms.MessageListener;
-import jakarta.jms.Session;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.jms.listener.MessageListenerContainer;
-import org.springframework.jms.listener.SessionAwareMessageListener;
 import org.springframework.jms.listener.SimpleMessageListenerContainer;
 
 /** A JMS container with the guard in front of its listener. */
@@ -34,8 +29,8 @@ final class JmsContainer extends ListenerContainer {
     protected void holdBack() {
         container.setAutoStartup(false);
         Object listener = container.getMessageListener();
-        if (listener != null && !(listener instanceof Guarded)) {
-            container.setMessageListener(new Guarded(this, listener));
+        if (listener != null && !isGuarded(listener)) {
+            container.setMessageListener(guarded(listener));
             if (container instanceof SimpleMessageListenerContainer) {
                 LOG.warn(
                         "Listener {} runs in a SimpleMessageListenerContainer: while stopped it keeps its consumer, and"
@@ -60,28 +55,5 @@ final class JmsContainer extends ListenerContainer {
         return container instanceof DefaultMessageListenerContainer polling && !polling.isRunning()
                 ? Math.max(handled, polling.getActiveConsumerCount())
                 : handled;
-    }
-
-    /** The application's listener behind the guard. */
-    private record Guarded(JmsContainer container, Object listener) implements SessionAwareMessageListener<Message> {
-
-        @Override
-        public void onMessage(Message message, Session session) throws JMSException {
-            container.enter();
-            try {
-                deliver(message, session);
-            } finally {
-                container.leave();
-            }
-        }
-
-        @SuppressWarnings("unchecked")
-        private void deliver(Message message, Session session) throws JMSException {
-            if (listener instanceof SessionAwareMessageListener<?> aware) {
-                ((SessionAwareMessageListener<Message>) aware).onMessage(message, session);
-            } else {
-                ((MessageListener) listener).onMessage(message);
-            }
-        }
     }
 }

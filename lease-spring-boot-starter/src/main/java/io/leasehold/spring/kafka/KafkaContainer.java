@@ -2,8 +2,13 @@ package io.leasehold.spring.kafka;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.support.DelegatingIntroductionInterceptor;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.DelegatingMessageListener;
+import org.springframework.kafka.listener.GenericMessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 /**
@@ -30,22 +35,26 @@ final class KafkaContainer extends ListenerContainer {
         ContainerProperties properties = container.getContainerProperties();
         properties.setStopImmediate(true);
         Object listener = properties.getMessageListener();
-        if (listener != null && !GuardedKafkaListener.isGuarded(listener)) {
-            properties.setMessageListener(GuardedKafkaListener.of(this, listener));
+        if (listener instanceof GenericMessageListener<?> && !isGuarded(listener)) {
+            properties.setMessageListener(guarded(listener, proxy -> {
+                if (listener instanceof Advised advised && properties.getAdviceChain().length > 0) {
+                    // The container adds its interceptors to every proxy, so there must not be another proxy with them.
+                    proxy.setTargetSource(advised.getTargetSource());
+                    proxy.addAdvisors(advised.getAdvisors());
+                }
+                // The container configures the innermost listener. It asks each listener for the next one.
+                DelegatingMessageListener<Object> next = () -> listener;
+                proxy.addAdvice(new DelegatingIntroductionInterceptor(next));
+            }));
         }
     }
 
-    /** Handles records, or refuses them. */
-    void handle(Runnable handling) {
+    @Override
+    protected void admit(@Nullable Object... arguments) {
         try {
             enter();
         } catch (NotHolderException refused) {
             throw new RefusedRecord(refused);
-        }
-        try {
-            handling.run();
-        } finally {
-            leave();
         }
     }
 

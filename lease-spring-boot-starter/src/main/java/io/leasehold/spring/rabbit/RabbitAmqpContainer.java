@@ -2,15 +2,12 @@ package io.leasehold.spring.rabbit;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import org.aopalliance.intercept.MethodInterceptor;
-import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.core.MessageListenerContainer;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
 import org.springframework.aop.framework.Advised;
-import org.springframework.aop.framework.ProxyFactory;
 
 /**
  * A container of RabbitMQ's client for AMQP 1.0, with the guard in front of its listener and its interceptors. When it is
@@ -18,7 +15,6 @@ import org.springframework.aop.framework.ProxyFactory;
  */
 final class RabbitAmqpContainer extends ListenerContainer {
     private final RabbitAmqpListenerContainer container;
-    private boolean guarded;
     private volatile boolean stopping;
 
     private RabbitAmqpContainer(String name, RabbitAmqpListenerContainer container) {
@@ -36,26 +32,19 @@ final class RabbitAmqpContainer extends ListenerContainer {
     protected void holdBack() {
         container.setAutoStartup(false);
         Object listener = container.getMessageListener();
-        if (guarded || listener == null) {
+        if (listener == null || isGuarded(listener)) {
             return;
         }
-        guarded = true;
-        MethodInterceptor advice = this::handle;
         if (listener instanceof Advised proxy && !proxy.isFrozen()) {
             // Given a listener, the container would put its interceptors around it a second time.
-            proxy.addAdvice(0, advice);
+            proxy.addAdvice(0, guard());
         } else {
-            ProxyFactory factory = new ProxyFactory(listener);
-            factory.addAdvice(advice);
-            container.setupMessageListener(
-                    (MessageListener) factory.getProxy(listener.getClass().getClassLoader()));
+            container.setupMessageListener((MessageListener) guarded(listener));
         }
     }
 
-    private @Nullable Object handle(MethodInvocation call) throws Throwable {
-        if (!call.getMethod().getName().startsWith("on")) {
-            return call.proceed();
-        }
+    @Override
+    protected void admit(@Nullable Object... arguments) {
         if (stopping) {
             throw new ImmediateRequeueAmqpException("Listener " + name() + " is being stopped");
         }
@@ -63,11 +52,6 @@ final class RabbitAmqpContainer extends ListenerContainer {
             enter();
         } catch (NotHolderException refused) {
             throw new ImmediateRequeueAmqpException(refused);
-        }
-        try {
-            return call.proceed();
-        } finally {
-            leave();
         }
     }
 

@@ -1,13 +1,22 @@
 package io.leasehold.spring.rabbit;
 
+import com.rabbitmq.client.Channel;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import java.lang.reflect.Modifier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.core.MessagePostProcessor;
+import org.springframework.amqp.rabbit.connection.RabbitUtils;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.amqp.rabbit.listener.adapter.AbstractAdaptableMessageListener;
+import org.springframework.aop.framework.AopConfigException;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 
@@ -20,6 +29,8 @@ import org.springframework.core.PriorityOrdered;
  * others back. Nothing else of the container is changed.
  */
 final class RabbitContainer extends ListenerContainer {
+    private static final Logger LOG = LoggerFactory.getLogger(RabbitContainer.class);
+
     private final AbstractMessageListenerContainer container;
     private boolean gated;
 
@@ -39,9 +50,28 @@ final class RabbitContainer extends ListenerContainer {
             }
         }
         MessageListener listener = container.getMessageListener();
-        if (listener != null && !GuardedRabbitListener.isGuarded(listener)) {
-            container.setMessageListener(GuardedRabbitListener.of(this, listener, container.getAcknowledgeMode()));
+        if (listener != null && !isGuarded(listener)) {
+            container.setMessageListener(guardedAsItIs(listener));
         }
+    }
+
+    /** A container knows an adapter by its class, and asks it who settles a message. So the proxy is a subclass where it can be. */
+    private MessageListener guardedAsItIs(MessageListener listener) {
+        if (listener instanceof AbstractAdaptableMessageListener && !hasFinalMethods(listener.getClass())) {
+            try {
+                return guarded(listener, proxy -> proxy.setProxyTargetClass(true));
+            } catch (AopConfigException e) {
+                LOG.debug("Listener {}: {} can't have a subclass", name(), listener.getClass(), e);
+            }
+        }
+        return guarded(listener);
+    }
+
+    /** A subclass would run them without the guard, and without the fields of the listener. */
+    private static boolean hasFinalMethods(Class<?> type) {
+        return Stream.of(type.getMethods())
+                .anyMatch(
+                        method -> method.getName().startsWith("onMessage") && Modifier.isFinal(method.getModifiers()));
     }
 
     /** False as soon as a stop has begun; the container's own answer changes only when it has ended. */
@@ -74,11 +104,18 @@ final class RabbitContainer extends ListenerContainer {
                 : handled;
     }
 
-    /** Before a message is handled; to be followed by {@link #leave()} if it returns. */
-    void admit() {
+    /** Closes the channel, so that a refused message goes back even if an interceptor swallows the exception. */
+    @Override
+    protected void admit(@Nullable Object... arguments) {
         try {
             enter();
         } catch (NotHolderException refused) {
+            for (Object argument : arguments) {
+                if (argument instanceof Channel channel) {
+                    RabbitUtils.setPhysicalCloseRequired(channel, true);
+                    RabbitUtils.closeChannel(channel);
+                }
+            }
             throw new ImmediateRequeueAmqpException(refused);
         }
     }

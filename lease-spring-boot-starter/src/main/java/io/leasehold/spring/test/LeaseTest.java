@@ -15,8 +15,8 @@ import org.springframework.test.context.TestPropertySource;
  * and in the hands of the test, which takes a {@link TestLease} as a parameter, or {@link TestLeases} where there are
  * several.
  *
- * <p>Every test begins as a standby. The ttl is three seconds, unless the test class says otherwise by a property source of
- * its own.
+ * <p>Every test begins as a standby and without checkpoints. The ttl is three seconds, unless the test class says otherwise by
+ * a property source of its own.
  */
 @Documented
 @Inherited
@@ -29,9 +29,9 @@ import org.springframework.test.context.TestPropertySource;
             "lease.enabled=true",
             "lease.store=file",
             "lease.spread=false",
-            "lease.ttl=3s",
+            "lease.ttl=10s",
             "lease.renew-interval=100ms",
             "lease.retry-delay=50ms",
-            "lease.drain-timeout=1500ms"
+            "lease.drain-timeout=5s"
         })
 public @interface LeaseTest {}

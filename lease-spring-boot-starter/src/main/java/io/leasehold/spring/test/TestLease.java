@@ -13,6 +13,7 @@ import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -73,6 +74,14 @@ public final class TestLease {
         await("stop", () -> !led.lease().isHeld() && led.listeners().stage() == Stage.HELD_BACK);
     }
 
+    /** As each test finds it: the application stands by, and nothing has been committed. */
+    void reset() {
+        revoke();
+        LeaseSnapshot found = look();
+        states.open(found.epoch(), OTHER, Objects.requireNonNull(found.leaseId()))
+                .write(Map.of());
+    }
+
     /**
      * From now on every read and write of the lease fails. A holder goes on until its drain point, stops its listeners, and
      * ends its term by itself at its deadline; a standby stays one. Does not wait. Ended by {@link #thaw()}, {@link
@@ -87,10 +96,7 @@ public final class TestLease {
         frozen = false;
     }
 
-    /**
-     * Lets a successor open the state: the next commit of the application is refused with a {@link
-     * io.leasehold.state.StateFenceException}, and its term ends. Does not wait.
-     */
+    /** Lets a successor open the state: the next commit of the application is refused, and its term ends. Does not wait. */
     public void fence() {
         LeaseSnapshot found = look();
         long epoch = Math.max(found.epoch(), states.head().epoch()) + 1;

@@ -16,7 +16,7 @@ final class TestLeaseExtension implements BeforeEachCallback, ParameterResolver 
     @Override
     public void beforeEach(ExtensionContext context) {
         ApplicationContext application = SpringExtension.getApplicationContext(context);
-        application.getBean(TestLeases.class).revokeAll();
+        application.getBean(TestLeases.class).resetAll();
     }
 
     @Override

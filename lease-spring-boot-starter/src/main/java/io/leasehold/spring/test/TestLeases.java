@@ -49,8 +49,8 @@ public final class TestLeases implements LeaseStores {
     }
 
     /** Takes all leases away, and waits until no listener runs. */
-    void revokeAll() {
-        leases.values().forEach(TestLease::revoke);
+    void resetAll() {
+        leases.values().forEach(TestLease::reset);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.leasehold.spring.transaction;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
@@ -23,8 +24,12 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
         this.transaction = transaction;
     }
 
-    /** Called as soon as the transaction has begun. */
-    static void begin(Object transaction) {
+    /** Called as soon as the transaction has begun, by each application context that shares its manager. */
+    static void beginOnce(Object transaction) {
+        CurrentTransaction current = get();
+        if (current != null && current.transaction == transaction) {
+            return;
+        }
         CurrentTransaction begun = new CurrentTransaction(transaction);
         TransactionSynchronizationManager.unbindResourceIfPossible(CurrentTransaction.class);
         begun.bind();
@@ -53,7 +58,12 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
             if (transaction.getClass().getName().startsWith("org.springframework.orm.")) {
                 status.flush();
             }
+            // Several can lock one row, and two transactions that share it before they change it would wait for each
+            // other.
+            commits.sort(Comparator.comparing(JoinedCommit::isOnlyFence));
             commits.forEach(JoinedCommit::write);
+            // Each context that shares the manager calls this.
+            commits.clear();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -8,7 +9,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -18,6 +23,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * written after the transaction. Used by the transaction's thread.
  */
 final class JoinedCommit implements TransactionSynchronization, Ordered {
+    private static final Logger LOG = LoggerFactory.getLogger(JoinedCommit.class);
+    /** The thread holds its connection while it retries, and some writes never succeed. */
+    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private record Savepoint(Object key, Map<String, String> entries, Set<String> removals) {}
 
     private final Transactions.TermState state;
@@ -69,6 +80,10 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
     /** What comes now is not part of it any more. */
     private boolean isWritten() {
         return over || ending != null;
+    }
+
+    boolean isOnlyFence() {
+        return entries.isEmpty() && removals.isEmpty();
     }
 
     void add(Map<String, String> added, Set<String> removed) {
@@ -153,13 +168,35 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         try {
             if (ending != null) {
                 ending.ended(committed);
-            } else if (committed && !(entries.isEmpty() && removals.isEmpty())) {
-                state.commitAlone(entries, removals);
+            } else if (committed && !isOnlyFence()) {
+                writeAlone();
             }
         } finally {
             if (connection != null) {
                 connection.close();
             }
+        }
+    }
+
+    /** Repeats a write that fails: from an older checkpoint, the work that was committed would be done again. */
+    private void writeAlone() {
+        long begunNs = System.nanoTime();
+        for (boolean warned = false; ; warned = true) {
+            try {
+                state.commitAlone(entries, removals);
+                return;
+            } catch (StateStoreException e) {
+                if (System.nanoTime() - begunNs > PATIENCE_NS
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                if (!warned) {
+                    LOG.warn(
+                            "A transaction has committed, but its checkpoint can't be written yet; retrying. {}",
+                            e.getMessage());
+                }
+            }
+            LockSupport.parkNanos(RETRY_NS);
         }
     }
 }

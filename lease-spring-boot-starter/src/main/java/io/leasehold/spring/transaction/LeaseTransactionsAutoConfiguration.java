@@ -3,14 +3,12 @@ package io.leasehold.spring.transaction;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.state.Transactions;
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Lazy;
-import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Lets commits of the state be part of Spring's transactions. */
@@ -27,12 +25,10 @@ final class LeaseTransactionsAutoConfiguration {
         return new SpringTransactions();
     }
 
-    /** Not lazy: nobody asks for it. */
     @Bean
-    @Lazy(false)
     @ConditionalOnMissingBean
-    TransactionListener leaseTransactionListener(
-            LeaderOnlyPostProcessor leaderOnly, ObjectProvider<ConfigurableTransactionManager> managers) {
-        return new TransactionListener(leaderOnly, managers);
+    static TransactionListener leaseTransactionListener(
+            LeaderOnlyPostProcessor leaderOnly, ConfigurableListableBeanFactory beans) {
+        return new TransactionListener(leaderOnly, beans);
     }
 }

@@ -39,8 +39,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -76,7 +76,8 @@ class LeaseKubernetesAutoConfigurationTest {
     }
 
     private static KubernetesMockServer newServer(Dispatcher dispatcher) {
-        return new KubernetesMockServer(new Context(), new MockWebServer(), new HashMap<>(), new UnhinderedDispatcher(dispatcher), false);
+        return new KubernetesMockServer(
+                new Context(), new MockWebServer(), new HashMap<>(), new UnhinderedDispatcher(dispatcher), false);
     }
 
     private static KubernetesClient newClient(String url) {
@@ -125,7 +126,8 @@ class LeaseKubernetesAutoConfigurationTest {
         });
         inFiles.withPropertyValues("lease.kubernetes.detect-crashes=true", "spring.main.cloud-platform=none")
                 .run(context -> {
-                    assertThat(context.getBeanProvider(CrashDetector.class).stream()).isEmpty();
+                    assertThat(context.getBeanProvider(CrashDetector.class).stream())
+                            .isEmpty();
                     assertThat(context).hasNotFailed();
                 });
     }

@@ -154,6 +154,7 @@ class LeaseRedisStoreTest {
     void aPermissionThatIsMissingEndsTheStart(String store, String state, String what) {
         SERVER.command("ACL", "SETUSER", "app", "reset", "on", ">secret", "~lease:*", "&lease:*", "+@all", "-hset");
         runner().withPropertyValues(
+                        "lease.ttl=60s",
                         "lease.store=" + store,
                         "lease.state.store=" + state,
                         "lease.file.path=" + directory.resolve("lease"),

@@ -32,21 +32,18 @@ final class PrometheusServer implements AutoCloseable {
     PrometheusServer(Path directory, int... targets) throws IOException {
         address = HOST + ":" + freePort();
         Path configuration = directory.resolve("prometheus.yml");
-        Files.writeString(
-                configuration,
-                """
+        Files.writeString(configuration, """
                 global: { scrape_interval: 5s, evaluation_interval: 5s }
                 rule_files: [ '%s' ]
                 scrape_configs:
                   - job_name: orders
                     metrics_path: /actuator/prometheus
                     static_configs: [ { targets: [ %s ] } ]
-                """
-                        .formatted(
-                                MonitoringFiles.ALERTS.toAbsolutePath(),
-                                Arrays.stream(targets)
-                                        .mapToObj(port -> "'localhost:" + port + "'")
-                                        .collect(Collectors.joining(", "))));
+                """.formatted(
+                        MonitoringFiles.ALERTS.toAbsolutePath(),
+                        Arrays.stream(targets)
+                                .mapToObj(port -> "'localhost:" + port + "'")
+                                .collect(Collectors.joining(", "))));
         process = new ProcessBuilder(
                         "/usr/bin/prometheus",
                         "--config.file=" + configuration,
@@ -62,9 +59,8 @@ final class PrometheusServer implements AutoCloseable {
 
     /** Whether a query has had a value since the start; that of a dashboard is asked as Grafana does. */
     boolean hasSeen(String query) throws IOException, InterruptedException {
-        String expression = query.replace("$namespace", ".*")
-                .replace("$name", "orders")
-                .replace("$__rate_interval", "1m");
+        String expression =
+                query.replace("$namespace", ".*").replace("$name", "orders").replace("$__rate_interval", "1m");
         String answer = get("/api/v1/query_range?step=1&start=" + begun.getEpochSecond() + "&end="
                 + Instant.now().getEpochSecond() + "&query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
         if (!answer.startsWith("{\"status\":\"success\"")) {

@@ -28,7 +28,8 @@ import org.springframework.transaction.annotation.Transactional;
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
 @EnableScheduling
-@Import({StoringProgram.Jdbc.class, StoringProgram.Jpa.class, StoringProgram.Polling.class, StoringProgram.Driver.class})
+@Import({StoringProgram.Jdbc.class, StoringProgram.Jpa.class, StoringProgram.Polling.class, StoringProgram.Driver.class
+})
 class StoringProgram {
     /** The tables, which are also the names of the checkpoints. */
     static final List<String> TABLES = List.of("by_jdbc", "by_jpa", "by_polling");

@@ -231,6 +231,17 @@ class FailureAnalysisTest {
                 .contains("isAutoStartup()");
     }
 
+    /** Otherwise its annotated methods would run on every instance. */
+    @Test
+    void aContextWhoseParentHasLeasesIsExplained(CapturedOutput output) {
+        String path = "lease.file.path=" + directory.resolve("lease");
+        try (ConfigurableApplicationContext parent = run("lease.name=orders", path)) {
+            assertThatException()
+                    .isThrownBy(() -> application().parent(parent).run().close());
+        }
+        assertThat(output).contains("and its parent both have leases").contains("Exclude LeaseAutoConfiguration");
+    }
+
     private static void refuse(String... properties) {
         assertThatException().isThrownBy(() -> start(properties));
     }
@@ -246,11 +257,13 @@ class FailureAnalysisTest {
     }
 
     private static ConfigurableApplicationContext run(String... properties) {
+        return application().properties(properties).run();
+    }
+
+    private static SpringApplicationBuilder application() {
         return new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)
-                .properties("spring.main.banner-mode=off")
-                .properties(properties)
-                .run();
+                .properties("spring.main.banner-mode=off");
     }
 
     @Configuration(proxyBeanMethods = false)

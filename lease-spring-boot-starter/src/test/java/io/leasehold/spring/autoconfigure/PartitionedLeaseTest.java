@@ -6,10 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
+import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -17,10 +20,12 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -103,8 +108,12 @@ class PartitionedLeaseTest {
                 .value();
     }
 
-    @Test
-    void aCheckpointOfAPartitionIsCommittedWithTheTransaction() {
+    private interface DatabaseWork {
+        void with(Partitions partitions, JdbcTemplate jdbc, TransactionTemplate transaction);
+    }
+
+    /** All partitions are here, and so is a table for rows. */
+    private void withDatabase(DatabaseWork work) {
         runner.withConfiguration(AutoConfigurations.of(
                         DataSourceAutoConfiguration.class,
                         DataSourceTransactionManagerAutoConfiguration.class,
@@ -118,28 +127,53 @@ class PartitionedLeaseTest {
                     await().until(() -> partitions.held().size() == 6);
                     JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
                     jdbc.execute("create table work (id int)");
-                    TransactionTemplate transaction =
-                            new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-
-                    partitions.forEach(partition -> transaction.executeWithoutResult(status -> {
-                        jdbc.update("insert into work values (?)", partition.number());
-                        partition.state().commit("position", "1");
-                        if (partition.number() % 2 == 1) {
-                            status.setRollbackOnly();
-                        }
-                    }));
-
-                    assertThat(jdbc.queryForList("select id from work order by id", Integer.class))
-                            .containsExactly(0, 2, 4);
-                    partitions.forEach(partition -> assertThat(partition.state().get("position"))
-                            .as("%s", partition)
-                            .isEqualTo(partition.number() % 2 == 0 ? Optional.of("1") : Optional.empty()));
-                    Partition first = partitions.held().get(0);
-                    partitions.close();
-                    assertThatThrownBy(() -> transaction.executeWithoutResult(
-                                    status -> first.state().commit("position", "2")))
-                            .isInstanceOf(NotHolderException.class);
+                    work.with(
+                            partitions,
+                            jdbc,
+                            new TransactionTemplate(context.getBean(PlatformTransactionManager.class)));
                 });
+    }
+
+    @Test
+    void aTransactionOfAnInstanceThatHasLostItsPartitionsIsRolledBack() {
+        withDatabase((partitions, jdbc, transaction) -> {
+            StateStore states = new JdbcStores(
+                            Objects.requireNonNull(jdbc.getDataSource()), JdbcStores.Options.DEFAULTS)
+                    .state("feeds-0");
+            AtomicBoolean succeeded = new AtomicBoolean();
+            assertThatThrownBy(() -> partitions.forEach(partition -> transaction.executeWithoutResult(status -> {
+                        jdbc.update("insert into work values (?)", partition.number());
+                        if (succeeded.compareAndSet(false, true)) {
+                            states.open(states.head().epoch() + 1, "successor", "jdbc:lease/feeds-0");
+                        }
+                    })))
+                    .isInstanceOf(StateFenceException.class);
+            assertThat(jdbc.queryForList("select id from work", Integer.class)).isEmpty();
+        });
+    }
+
+    @Test
+    void aCheckpointOfAPartitionIsCommittedWithTheTransaction() {
+        withDatabase((partitions, jdbc, transaction) -> {
+            partitions.forEach(partition -> transaction.executeWithoutResult(status -> {
+                jdbc.update("insert into work values (?)", partition.number());
+                partition.state().commit("position", "1");
+                if (partition.number() % 2 == 1) {
+                    status.setRollbackOnly();
+                }
+            }));
+
+            assertThat(jdbc.queryForList("select id from work order by id", Integer.class))
+                    .containsExactly(0, 2, 4);
+            partitions.forEach(partition -> assertThat(partition.state().get("position"))
+                    .as("%s", partition)
+                    .isEqualTo(partition.number() % 2 == 0 ? Optional.of("1") : Optional.empty()));
+            Partition first = partitions.held().get(0);
+            partitions.close();
+            assertThatThrownBy(() -> transaction.executeWithoutResult(
+                            status -> first.state().commit("position", "2")))
+                    .isInstanceOf(NotHolderException.class);
+        });
     }
 
     @Test

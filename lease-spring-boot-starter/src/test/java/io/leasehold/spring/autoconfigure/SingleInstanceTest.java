@@ -55,7 +55,7 @@ class SingleInstanceTest {
                     .hasSingleBean(LeaderLease.class)
                     .hasSingleBean(LeaderLifecycle.class)
                     .hasSingleBean(LeaderState.class);
-            await().until(context.getBean(LeaderLease.class)::isHeld);
+            assertThat(context.getBean(LeaderLease.class).isHeld()).isTrue();
         });
         assertThat(output).containsOnlyOnce("lease.store is none");
     }

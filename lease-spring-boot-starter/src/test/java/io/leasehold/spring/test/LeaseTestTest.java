@@ -2,6 +2,7 @@ package io.leasehold.spring.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -55,6 +57,14 @@ class LeaseTestTest {
     void everyTestBeginsAsAStandby() {
         assertThat(application.isHeld()).isFalse();
         assertThat(poller.isRunning()).isFalse();
+    }
+
+    @RepeatedTest(2)
+    void everyTestBeginsWithoutCheckpoints(TestLease lease) {
+        assertThat(lease.stateStore().snapshot()).isEmpty();
+        lease.grant();
+        assertThat(state.entries()).isEmpty();
+        state.commit("a", "1");
     }
 
     @Test
@@ -101,11 +111,13 @@ class LeaseTestTest {
     }
 
     @Test
-    void whatIsFencedIsDemotedAtItsNextCommit(TestLease lease) {
+    void aFencedLeaderCannotCommitAndStepsDown(TestLease lease) {
         lease.grant();
         lease.fence();
 
-        assertThatExceptionOfType(StateFenceException.class).isThrownBy(() -> state.commit("a", "3"));
+        // A renewal may have met the fence first.
+        assertThatThrownBy(() -> state.commit("a", "3"))
+                .isInstanceOfAny(StateFenceException.class, NotHolderException.class);
         await().atMost(LONG).until(() -> !application.isHeld() && !poller.isRunning());
         assertThat(losses.reasons).containsExactly(SurrenderReason.FENCED);
     }

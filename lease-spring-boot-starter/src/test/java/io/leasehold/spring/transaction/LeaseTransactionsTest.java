@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -35,8 +36,11 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerA
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -59,7 +63,7 @@ class LeaseTransactionsTest {
                     "lease.name=orders",
                     "lease.store=jdbc",
                     "lease.jdbc.initialize-schema=always",
-                    "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+                    "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=20000");
 
     @TempDir
     Path directory;
@@ -133,6 +137,40 @@ class LeaseTransactionsTest {
                 leader.jdbc().execute("drop all objects");
             });
         }
+    }
+
+    @Test
+    void contextsThatShareTheTransactionManagerOfTheirParentDontDisturbEachOther() {
+        ApplicationContextRunner withoutLease = new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(
+                        DataSourceAutoConfiguration.class, DataSourceTransactionManagerAutoConfiguration.class))
+                .withPropertyValues("spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+        withoutLease.run(parent -> {
+            ApplicationContextRunner child = new ApplicationContextRunner()
+                    .withParent(parent)
+                    .withConfiguration(StarterAutoConfigurations.all())
+                    .withPropertyValues("lease.store=jdbc", "lease.jdbc.initialize-schema=always");
+            child.withPropertyValues("lease.name=invoices").run(sibling -> {
+                lead(child.withPropertyValues("lease.name=orders"), leader -> {
+                    TransactionTemplate own = leader.transaction();
+                    own.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+                    leader.transaction().executeWithoutResult(outer -> {
+                        leader.insert(1);
+                        own.executeWithoutResult(inner -> leader.insert(2));
+                        leader.state().commit("last", "1");
+                    });
+                    assertThat(leader.rows()).containsExactly(1, 2);
+                    assertThat(leader.state().entries()).isEqualTo(Map.of("last", "1"));
+                    assertThatThrownBy(() -> leader.transaction().executeWithoutResult(transaction -> {
+                                leader.insert(3);
+                                leader.state().commit("last", "3");
+                                leader.succeed();
+                            }))
+                            .isInstanceOf(StateFenceException.class);
+                    assertThat(leader.rows()).containsExactly(1, 2);
+                });
+            });
+        });
     }
 
     @Test
@@ -364,6 +402,25 @@ class LeaseTransactionsTest {
                 });
     }
 
+    /** From an older checkpoint, the work would be done again. */
+    @Test
+    void aCheckpointElsewhereIsWrittenAsSoonAsThatIsPossible() {
+        lead(runner, leader -> {
+            TransactionTemplate elsewhere = new TransactionTemplate(
+                    new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID())));
+            leader.jdbc().execute("alter table lease_state rename to away");
+            CompletableFuture<Void> work = CompletableFuture.runAsync(
+                    () -> elsewhere.executeWithoutResult(begun -> leader.state().commit("last", "1")));
+            LeaderLease lease = leader.context().getBean(LeaderLease.class);
+            await().until(() -> lease.status().stateFailure() != null);
+            assertThat(work).isNotDone();
+
+            leader.jdbc().execute("alter table away rename to lease_state");
+            work.join();
+            assertThat(leader.state().get("last")).contains("1");
+        });
+    }
+
     static class Poller {
         private final Service service;
 
@@ -441,6 +498,32 @@ class LeaseTransactionsTest {
                 leader.jdbc().execute("drop all objects");
             });
         }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class Managers {
+        @Bean
+        @Primary
+        DataSourceTransactionManager manager(DataSource database) {
+            return new DataSourceTransactionManager(database);
+        }
+
+        @Bean
+        @Lazy
+        DataSourceTransactionManager reports(DataSource database) {
+            return new DataSourceTransactionManager(database);
+        }
+    }
+
+    @Test
+    void aLazyTransactionManagerStaysLazyAndIsListenedTo() {
+        lead(runner.withUserConfiguration(Managers.class), leader -> {
+            ConfigurableApplicationContext context = (ConfigurableApplicationContext) leader.context();
+            assertThat(context.getBeanFactory().containsSingleton("reports")).isFalse();
+            assertThat(context.getBean("reports", DataSourceTransactionManager.class)
+                            .getTransactionExecutionListeners())
+                    .containsExactly(context.getBean(TransactionListener.class));
+        });
     }
 
     /** A technology of listeners with one container, whose messages come from the test. */

@@ -34,10 +34,10 @@ final class Ledger implements AutoCloseable {
         return new Ledger(DriverManager.getConnection(url));
     }
 
-    /** The lease's own table says who leads. */
+    /** The lease's own table says who leads. It has more leases: the replicas' seats, and the partitions. */
     Leader leader() throws SQLException {
         try (Statement statement = connection.createStatement();
-                ResultSet found = statement.executeQuery("select holder, epoch from lease where sequence > 0")) {
+                ResultSet found = statement.executeQuery("select holder, epoch from lease where name = 'sample'")) {
             return found.next()
                     ? new Leader(found.getString("holder").split("-", 2)[0], found.getLong("epoch"))
                     : new Leader("nobody", 0);
