@@ -16,7 +16,6 @@ final class LeaseRunner {
     private final StoreWatch watch;
     private final long retryNs;
     private final long renewIntervalNs;
-    private final Rehearsal rehearsal;
     private final Runnable step = this::step;
     private final CountDownLatch finished = new CountDownLatch(1);
     private volatile long tickAtNs = System.nanoTime();
@@ -29,7 +28,6 @@ final class LeaseRunner {
         this.listeners = context.listeners();
         this.threads = threads;
         this.watch = new StoreWatch(context, threads.turns(), this::storeChanged);
-        this.rehearsal = new Rehearsal(context.store(), context.stateStore(), Rehearsal.PAUSE_NS, this::wake);
         this.retryNs = context.retryNs();
         this.renewIntervalNs = context.renewIntervalNs();
     }
@@ -161,14 +159,10 @@ final class LeaseRunner {
             watch.keep();
             long nextInNs = election.step();
             if (election.phase() != Phase.CLOSED) {
-                if (nextInNs > 0) {
-                    threads.rehearse(rehearsal);
-                }
                 return nextInNs;
             }
         }
-        boolean watchIsOver = watch.close();
-        if (rehearsal.close() && watchIsOver) {
+        if (watch.close()) {
             finished.countDown();
         }
         return renewIntervalNs;

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,7 +40,6 @@ final class LeaseThreads {
     private final Turns begins;
     private volatile List<LeaseRunner> runners = List.of();
     private volatile @Nullable Thread timer;
-    private final AtomicBoolean rehearsed = new AtomicBoolean();
 
     /** Whether the timer has looked at everybody, and rests; whoever comes before that wakes it in any case. */
     private volatile boolean resting;
@@ -139,13 +137,6 @@ final class LeaseThreads {
             timer = null;
         }
         return timer != null;
-    }
-
-    /** Prepares this process for the first term that it begins or ends, once. Returns at once. */
-    void rehearse(Rehearsal rehearsal) {
-        if (rehearsed.compareAndSet(false, true)) {
-            rehearsal.begin(workers);
-        }
     }
 
     /** Logs a failure that must not end the thread it came up on, not even where there is no memory to log it. */

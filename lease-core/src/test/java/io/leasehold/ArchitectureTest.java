@@ -103,7 +103,7 @@ class ArchitectureTest {
             .that()
             .resideInAnyPackage(CORE, STORE, STATE)
             .and()
-            .areNotAssignableTo(Rehearsal.class)
+            .doNotHaveSimpleName("WarmUp")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(BACK_ENDS)

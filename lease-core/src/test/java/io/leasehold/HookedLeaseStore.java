@@ -14,7 +14,6 @@ class HookedLeaseStore implements LeaseStore {
     volatile Runnable afterRead = () -> {};
     volatile Runnable beforeWrite = () -> {};
     volatile Runnable afterWrite = () -> {};
-    volatile Runnable duringRehearsal = () -> {};
     volatile Runnable beforeWatch = () -> {};
     volatile Runnable afterWatch = () -> {};
     volatile Runnable onWatchClose = () -> {};
@@ -43,11 +42,6 @@ class HookedLeaseStore implements LeaseStore {
         WriteOutcome outcome = store.replace(expected, next);
         afterWrite.run();
         return outcome;
-    }
-
-    @Override
-    public void rehearse() {
-        duringRehearsal.run();
     }
 
     @Override

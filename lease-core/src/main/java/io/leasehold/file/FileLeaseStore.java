@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.UUID;
@@ -84,23 +83,6 @@ final class FileLeaseStore implements LeaseStore {
             return next.sequence() == 0 ? claim(expected, next) : renew(expected, next);
         } catch (IOException e) {
             throw failure("may or may not have been written, epoch " + next.epoch(), e);
-        }
-    }
-
-    /** Leads once, elsewhere. */
-    @Override
-    public void rehearse() throws LeaseStoreException {
-        LeaseSnapshot unused = read();
-        try {
-            Scratch.use(EpochDirectory.Kind.LEASE, elsewhere -> {
-                FileLeaseStore store = new FileLeaseStore(elsewhere, false);
-                store.initialize();
-                LeaseRecord record = new LeaseRecord("-", "-", 1, 0, Duration.ofSeconds(1), Instant.EPOCH, false);
-                WriteOutcome unusedClaim = store.replace(store.read(), record);
-                WriteOutcome unusedRelease = store.replace(store.read(), record.released(1));
-            });
-        } catch (IOException e) {
-            throw failure("could not be rehearsed", e);
         }
     }
 

@@ -8,7 +8,6 @@ import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
-import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.StateVersion;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -120,20 +119,6 @@ final class FileStateStore implements StateStore {
             return newestUpTo(Long.MAX_VALUE).entries();
         } catch (IOException e) {
             throw failure("could not be read", e);
-        }
-    }
-
-    /** Opens a state twice, elsewhere. */
-    @Override
-    public void rehearse() {
-        try {
-            Scratch.use(EpochDirectory.Kind.STATE, elsewhere -> {
-                FileStateStore store = new FileStateStore(elsewhere, false);
-                store.open(1, "-", "-").write(Map.of("rehearsed", "yes"));
-                StateSession unused = store.open(store.head().epoch() + 1, "-", "-");
-            });
-        } catch (IOException | LeaseStoreException e) {
-            throw new StateStoreException("The state at " + location() + " could not be rehearsed: " + e, e);
         }
     }
 

@@ -26,15 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class SystemFiles implements FileOperations {
     private final Set<PosixFilePermission> fileMode;
     private final Set<PosixFilePermission> directoryMode;
-    private final boolean durable;
 
     SystemFiles(FileStores.Options options) {
-        this(options, true);
-    }
-
-    /** @param durable whether files and directories are synced */
-    SystemFiles(FileStores.Options options, boolean durable) {
-        this.durable = durable;
         fileMode = PosixFilePermissions.fromString(options.groupAccess() ? "rw-rw----" : "rw-------");
         directoryMode = PosixFilePermissions.fromString(options.groupAccess() ? "rwxrwx---" : "rwx------");
     }
@@ -84,9 +77,7 @@ final class SystemFiles implements FileOperations {
             if (fileMode.contains(PosixFilePermission.GROUP_WRITE)) {
                 Files.setPosixFilePermissions(file, fileMode);
             }
-            if (durable) {
-                channel.force(true);
-            }
+            channel.force(true);
         }
     }
 
@@ -103,9 +94,7 @@ final class SystemFiles implements FileOperations {
     @Override
     public void sync(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            if (durable) {
-                channel.force(true);
-            }
+            channel.force(true);
         }
     }
 

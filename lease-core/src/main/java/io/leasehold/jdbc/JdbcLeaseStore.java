@@ -160,11 +160,6 @@ final class JdbcLeaseStore extends ConditionalLeaseStore {
     }
 
     @Override
-    public void rehearse() throws LeaseStoreException {
-        writeInVain();
-    }
-
-    @Override
     public Closeable watch(Runnable onChange) {
         return options.notices() ? notices.watch(location(), onChange) : () -> {};
     }

@@ -94,11 +94,6 @@ final class RedisLeaseStore extends ConditionalLeaseStore {
     }
 
     @Override
-    public void rehearse() throws LeaseStoreException {
-        writeInVain();
-    }
-
-    @Override
     public Closeable watch(Runnable onChange) {
         try {
             return notices.watch(channel, onChange);

@@ -75,13 +75,6 @@ final class RedisStateStore extends ConditionalStateStore {
         }
     }
 
-    /** Writes on a condition that is never true: that the state has a holder with an id that nobody uses. */
-    @Override
-    public void rehearse() {
-        StateRecord nobodys = new StateRecord("-", "-", 1, 0, Map.of());
-        boolean unused = write(nobodys, nobodys);
-    }
-
     @Override
     public void check() {
         try {

@@ -51,10 +51,12 @@ public interface StateStore {
     Map<String, String> snapshot();
 
     /**
-     * Goes through what {@link #open} does and changes nothing, so that the first time takes no longer than later ones.
+     * Warms up the store without changing its data. Does nothing by default.
      *
      * @throws StateStoreException when the store cannot be reached
+     * @deprecated Leasehold does not call this method. Remove the override.
      */
+    @Deprecated
     default void rehearse() {}
 
     /**

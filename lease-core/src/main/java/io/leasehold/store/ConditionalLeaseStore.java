@@ -83,7 +83,9 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
      * compare the whole contents; they call this from {@link #rehearse()}.
      *
      * @throws LeaseStoreException when the store cannot be reached
+     * @deprecated Leasehold does not call {@link #rehearse()}. Remove the override that calls this method.
      */
+    @Deprecated
     protected final void writeInVain() throws LeaseStoreException {
         LeaseSnapshot found = read();
         LeaseRecord there = found.record();

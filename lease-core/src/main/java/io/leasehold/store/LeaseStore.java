@@ -91,10 +91,12 @@ public interface LeaseStore extends AutoCloseable {
     }
 
     /**
-     * Goes through what a claim does and changes nothing, so that the first claim of a process takes no longer than later ones.
+     * Warms up the store without changing its data. Does nothing by default.
      *
      * @throws LeaseStoreException when the store cannot be reached
+     * @deprecated Leasehold does not call this method. Remove the override.
      */
+    @Deprecated
     default void rehearse() throws LeaseStoreException {}
 
     /**

@@ -71,6 +71,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
+    @SuppressWarnings("deprecation")
     void aRehearsalChangesNothing() {
         b.rehearse();
         assertThat(a.head()).isEqualTo(StateHead.NONE);

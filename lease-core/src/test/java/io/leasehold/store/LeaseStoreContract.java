@@ -63,6 +63,7 @@ public abstract class LeaseStoreContract {
     }
 
     @Test
+    @SuppressWarnings("deprecation")
     void aRehearsalChangesNothing() throws Exception {
         LeaseSnapshot empty = b.read();
         b.rehearse();

@@ -1,0 +1,34 @@
+package io.leasehold;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The earlier releases, whose jars {@code .ci/build-releases} builds from the git history. */
+public enum Release {
+    FORMAT_1("29346d7"),
+    FORMAT_2("a731130");
+
+    private final String commit;
+
+    Release(String commit) {
+        this.commit = commit;
+    }
+
+    public String commit() {
+        return commit;
+    }
+
+    public Path coreJar() {
+        return jar("lease-core.jar");
+    }
+
+    public Path starterJar() {
+        return jar("lease-spring-boot-starter.jar");
+    }
+
+    private Path jar(String name) {
+        Path jar = Path.of("..", ".releases", commit, name).toAbsolutePath().normalize();
+        Requirements.require(Files.isRegularFile(jar), jar + " is missing; run .ci/build-releases");
+        return jar;
+    }
+}
