@@ -33,7 +33,6 @@ public final class LeaderLease implements AutoCloseable {
     private final LeaseSettings settings;
     private final LeaseStore leaseStore;
     private final @Nullable StateStore stateStore;
-    private final LeaseClock clock = LeaseClock.SYSTEM;
     private final LeaseMemory memory;
     private final LeaseCounters counters = new LeaseCounters();
     private final ListenerCalls listeners = new ListenerCalls();
@@ -44,6 +43,7 @@ public final class LeaderLease implements AutoCloseable {
             new CopyOnWriteArrayList<>(List.of(new HostProcess(Path.of("/proc"))));
     private Transactions transactions = Transactions.NONE;
     private Logger log = LOG;
+    private volatile LeaseThreads threads = LeaseThreads.SHARED;
     private volatile @Nullable LeaseRunner runner;
 
     /**
@@ -92,6 +92,11 @@ public final class LeaderLease implements AutoCloseable {
         transactions = known;
     }
 
+    /** Replaces the clock and the threads, so that a test can move time by hand. Call it before the first start. */
+    void runOn(LeaseThreads own) {
+        threads = own;
+    }
+
     /** Stops logging who leads, from the next start on. For a lease that is a part of something which logs that itself. */
     public synchronized void logWarningsOnly() {
         log = NOPLogger.NOP_LOGGER;
@@ -117,14 +122,13 @@ public final class LeaderLease implements AutoCloseable {
         if (isStarted()) {
             return;
         }
-        LeaseThreads threads = LeaseThreads.SHARED;
         String holder = runner == null ? firstHolder : HolderIds.newHolderId(settings.holderPrefix());
         LeaseContext context = new LeaseContext(
                 settings,
                 holder,
                 leaseStore,
                 stateStore,
-                clock,
+                threads.clock(),
                 memory,
                 counters,
                 listeners,
@@ -170,7 +174,7 @@ public final class LeaderLease implements AutoCloseable {
         if (time.isNegative() || time.compareTo(LONGEST_REST) > 0) {
             throw new IllegalArgumentException("A rest of " + time + " isn't possible. Choose from 0 to 365 days");
         }
-        memory.rest(clock, time);
+        memory.rest(threads.clock(), time);
         if (time.isZero()) {
             log.info("Lease {}: this instance may lead again", settings.name());
         } else {

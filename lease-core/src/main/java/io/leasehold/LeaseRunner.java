@@ -13,12 +13,13 @@ final class LeaseRunner {
     private final LeaseElection election;
     private final ListenerCalls listeners;
     private final LeaseThreads threads;
+    private final LeaseClock clock;
     private final StoreWatch watch;
     private final long retryNs;
     private final long renewIntervalNs;
     private final Runnable step = this::step;
     private final CountDownLatch finished = new CountDownLatch(1);
-    private volatile long tickAtNs = System.nanoTime();
+    private volatile long tickAtNs;
     private long stepAtNs;
     private boolean woken = true;
     private boolean stepping;
@@ -27,6 +28,8 @@ final class LeaseRunner {
         this.election = new LeaseElection(context, this::wake);
         this.listeners = context.listeners();
         this.threads = threads;
+        this.clock = threads.clock();
+        this.tickAtNs = clock.nanoTime();
         this.watch = new StoreWatch(context, threads.turns(), this::storeChanged);
         this.retryNs = context.retryNs();
         this.renewIntervalNs = context.renewIntervalNs();
@@ -87,7 +90,7 @@ final class LeaseRunner {
     }
 
     private synchronized void tickSoon() {
-        tickBy(System.nanoTime());
+        tickBy(clock.nanoTime());
     }
 
     long renewIntervalNs() {
@@ -104,7 +107,7 @@ final class LeaseRunner {
         // The wall clock can pass the deadline while the timer's clock stands still, so it is looked at every so often.
         long inNs = renewIntervalNs;
         synchronized (this) {
-            tickAtNs = System.nanoTime() + inNs;
+            tickAtNs = clock.nanoTime() + inNs;
         }
         try {
             inNs = Math.min(inNs, election.enforce());
@@ -118,14 +121,14 @@ final class LeaseRunner {
 
     /** A step that ends meanwhile plans an earlier one by itself. */
     private synchronized void planTick(long inNs) {
-        long nowNs = System.nanoTime();
+        long nowNs = clock.nanoTime();
         long stepInNs = stepping || isFinished() ? inNs : Math.max(0, stepAtNs - nowNs);
         tickBy(nowNs + Math.min(inNs, stepInNs));
     }
 
     private void beginDueStep() {
         synchronized (this) {
-            if (stepping || isFinished() || (!woken && stepAtNs - System.nanoTime() > 0)) {
+            if (stepping || isFinished() || (!woken && stepAtNs - clock.nanoTime() > 0)) {
                 return;
             }
             stepping = true;
@@ -170,7 +173,7 @@ final class LeaseRunner {
 
     private synchronized void endStep(long nextInNs) {
         stepping = false;
-        stepAtNs = System.nanoTime() + nextInNs;
+        stepAtNs = clock.nanoTime() + nextInNs;
         tickBy(stepAtNs);
     }
 

@@ -32,8 +32,9 @@ final class LeaseThreads {
     private static final long SLOW_BEGIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** The threads of this process. Declared last, because the constructor uses the constants above. */
-    static final LeaseThreads SHARED = new LeaseThreads(Workers.daemons("lease-timer"), Workers.SHARED);
+    static final LeaseThreads SHARED = new LeaseThreads(LeaseClock.SYSTEM, Workers.daemons("lease-timer"), Workers.SHARED);
 
+    private final LeaseClock clock;
     private final ThreadFactory timers;
     private final Executor workers;
     private final Turns turns;
@@ -46,7 +47,8 @@ final class LeaseThreads {
 
     private volatile long restsUntilNs;
 
-    LeaseThreads(ThreadFactory timers, Executor workers) {
+    LeaseThreads(LeaseClock clock, ThreadFactory timers, Executor workers) {
+        this.clock = clock;
         this.timers = timers;
         this.workers = workers;
         this.turns = turns(SLOW_STEP_NS);
@@ -54,7 +56,17 @@ final class LeaseThreads {
     }
 
     private Turns turns(long slowNs) {
-        return new Turns(slowNs, workers, System::nanoTime, () -> wakeTimerBy(System.nanoTime() + Turns.LOOK_NS));
+        return new Turns(slowNs, workers, clock::nanoTime, () -> wakeTimerBy(clock.nanoTime() + Turns.LOOK_NS));
+    }
+
+    /** The clock of the timer, and of every lease that it drives. */
+    LeaseClock clock() {
+        return clock;
+    }
+
+    /** Makes every runner check what is due. Call it after moving a manual clock. */
+    void wakeAll() {
+        runners.forEach(LeaseRunner::wake);
     }
 
     /** Runs work that may block. Throws where no thread is left, and then has not taken the task. */
@@ -109,7 +121,7 @@ final class LeaseThreads {
         boolean over = false;
         List<LeaseRunner> all = runners;
         // An iterator would need memory.
-        long nowNs = System.nanoTime();
+        long nowNs = clock.nanoTime();
         for (int i = 0; i < all.size(); i++) {
             LeaseRunner runner = all.get(i);
             if (runner.tickAtNs() - nowNs <= 0) {
@@ -124,7 +136,7 @@ final class LeaseThreads {
         inNs = Math.min(inNs, Math.min(turns.keep(nowNs), begins.keep(nowNs)));
         if (inNs > 0) {
             long restNs = Math.max(inNs, SHORTEST_REST_NS);
-            restsUntilNs = System.nanoTime() + restNs;
+            restsUntilNs = clock.nanoTime() + restNs;
             resting = true;
             LockSupport.parkNanos(this, restNs);
         }

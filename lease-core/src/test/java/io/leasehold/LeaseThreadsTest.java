@@ -18,7 +18,7 @@ class LeaseThreadsTest {
     @Test
     void aStepForWhichNoThreadIsLeftIsTakenLater() {
         AtomicInteger refusals = new AtomicInteger(2);
-        LeaseThreads threads = new LeaseThreads(Thread::new, task -> {
+        LeaseThreads threads = new LeaseThreads(LeaseClock.SYSTEM, Thread::new, task -> {
             if (refusals.getAndDecrement() > 0) {
                 throw new OutOfMemoryError("unable to create native thread");
             }
@@ -34,7 +34,7 @@ class LeaseThreadsTest {
 
     private static LeaseRunner runner(LeaseThreads threads) {
         LeaseSettings settings =
-                LeaseSettings.builder("orders").ttl(Duration.ofSeconds(1)).build();
+                LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build();
         return new LeaseRunner(
                 new LeaseContext(
                         settings,
@@ -58,7 +58,7 @@ class LeaseThreadsTest {
     @Test
     void noRenewalWaitsForWorkThatBegins() {
         List<Runnable> started = new ArrayList<>();
-        LeaseThreads threads = new LeaseThreads(Thread::new, started::add);
+        LeaseThreads threads = new LeaseThreads(LeaseClock.SYSTEM, Thread::new, started::add);
         for (int begin = 0; begin < 100; begin++) {
             threads.begins().execute(() -> {});
         }

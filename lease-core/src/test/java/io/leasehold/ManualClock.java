@@ -34,7 +34,7 @@ final class ManualClock implements LeaseClock {
         return readsUntilJump > 0;
     }
 
-    void advance(Duration time) {
+    synchronized void advance(Duration time) {
         advanceMonotonic(time);
         advanceWall(time);
     }
