@@ -5,9 +5,11 @@ import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predica
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaMember;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -20,6 +22,8 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.leasehold.internal.BoundedCall;
+import io.leasehold.internal.Workers;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -28,7 +32,7 @@ import java.time.ZonedDateTime;
 import java.util.Date;
 import java.util.Set;
 import java.util.Timer;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
@@ -70,17 +74,18 @@ class ArchitectureTest {
                     "when a lease expires is decided in one place, the election, with clocks that a test moves by hand");
 
     @ArchTest
-    static final ArchRule STORES_HOLD_NO_THREADS = noClasses()
-            .that()
-            .resideInAnyPackage(STORES)
-            .and()
-            .doNotHaveFullyQualifiedName("io.leasehold.file.DirectoryWatcher")
-            .and()
-            .doNotHaveFullyQualifiedName("io.leasehold.internal.BoundedCall")
-            .should(beginThreadsOrWait())
-            .because(
-                    "a store does I/O on its caller's thread, whose deadline the election enforces; one watcher has a thread,"
-                            + " because the system's watch service tells of changes only to a thread that waits");
+    static void onlyTheListedStoreClassesUseOtherThreads(JavaClasses classes) {
+        assertThat(classes.that(resideInAnyPackage(STORES)).stream()
+                        .filter(ArchitectureTest::usesOtherThreads)
+                        .map(type -> type.getName().replaceAll(".*\\.|\\$.*", "")))
+                .as("a store does I/O on its caller's thread, unless there is a reason")
+                .containsOnly(
+                        "DirectoryWatcher", // The watch service needs a waiting thread.
+                        "Sessions", // A JDBC call can block beyond its timeout.
+                        "TransactionLimit", // Ends the transactions that block a new leader.
+                        "ApiObject", // A Kubernetes request can block beyond its timeout.
+                        "PodProcess"); // Checks in the background that its pod is visible.
+    }
 
     @ArchTest
     static final ArchRule STORES_HOLD_NO_LEADERSHIP = noClasses()
@@ -138,7 +143,7 @@ class ArchitectureTest {
             .that()
             .arePublic()
             .and()
-            .doNotHaveFullyQualifiedName("io.leasehold.redis.RedisStores")
+            .haveNameNotMatching("io\\.leasehold\\.redis\\.Redis(Stores|Connections)")
             .should(showOnly(
                     type -> !resideInAnyPackage("io.lettuce..", "io.netty..").test(type.getBaseComponentType()),
                     "no types of Lettuce"))
@@ -259,26 +264,25 @@ class ArchitectureTest {
         };
     }
 
-    private static ArchCondition<JavaClass> beginThreadsOrWait() {
-        return new ArchCondition<>("begin threads or wait") {
-            @Override
-            public void check(JavaClass type, ConditionEvents events) {
-                boolean isThread = type.isAssignableTo(Thread.class);
-                events.add(new SimpleConditionEvent(type, isThread, type.getName() + " is a thread"));
-                for (JavaAccess<?> access : type.getAccessesFromSelf()) {
-                    JavaClass owner = access.getTargetOwner();
-                    String name = access.getName();
-                    boolean begins = (owner.isAssignableTo(Thread.class)
-                                    && Set.of("<init>", "start", "join").contains(name))
-                            || owner.isEquivalentTo(Executors.class)
-                            || owner.isEquivalentTo(LockSupport.class)
-                            || owner.isEquivalentTo(Timer.class)
-                            || (owner.isAssignableTo(Executor.class) && !name.equals("execute"))
-                            || (owner.isEquivalentTo(CompletableFuture.class) && name.endsWith("Async"));
-                    events.add(new SimpleConditionEvent(type, begins, access.getDescription()));
-                }
-            }
-        };
+    private static boolean usesOtherThreads(JavaClass type) {
+        return type.isAssignableTo(Thread.class)
+                || type.getAccessesFromSelf().stream().anyMatch(ArchitectureTest::involvesAnotherThread);
+    }
+
+    private static boolean involvesAnotherThread(JavaAccess<?> access) {
+        JavaClass owner = access.getTargetOwner();
+        String name = access.getName();
+        return (owner.isAssignableTo(Thread.class)
+                        && Set.of("<init>", "start", "join").contains(name))
+                || (owner.isAssignableTo(CompletionStage.class) && name.endsWith("Async"))
+                || Stream.of(
+                                Executor.class,
+                                Executors.class,
+                                LockSupport.class,
+                                Timer.class,
+                                Workers.class,
+                                BoundedCall.class)
+                        .anyMatch(owner::isAssignableTo);
     }
 
     private interface Allowed {
