@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxClockSkew how far apart the wall clocks of two processes may be; counts only when a process that has just
  *     started finds a lease that had expired before
  */
+@SuppressWarnings("deprecation")
 public record LeaseSettings(
         String name,
         String holderPrefix,
@@ -68,7 +69,7 @@ public record LeaseSettings(
         Duration needed = renewals.plus(drainTimeout);
         if (ttl.minus(margin(ttl)).compareTo(needed) < 0) {
             boolean renewsRarely = renewals.compareTo(drainTimeout) > 0;
-            throw LeaseConfigurationException.ofSetting(
+            throw new InvalidSettingException(
                     renewsRarely ? "renew-interval" : "drain-timeout",
                     (renewsRarely ? renewInterval : drainTimeout).toString(),
                     "two renew intervals and the drain timeout take " + needed + ", but the ttl of " + ttl
@@ -76,12 +77,48 @@ public record LeaseSettings(
                     "Shorten it, or lengthen the ttl.");
         }
         if (retryDelay.compareTo(renewInterval) > 0) {
-            throw LeaseConfigurationException.ofSetting(
+            throw new InvalidSettingException(
                     "retry-delay",
                     retryDelay.toString(),
                     "it must not be longer than the renew interval, " + renewInterval,
                     "Shorten the retry delay.");
         }
+    }
+
+    /**
+     * Creates settings without an application name.
+     *
+     * @param name the lease's name
+     * @param holderPrefix the start of this instance's id
+     * @param ttl how long a term lasts without a renewal
+     * @param renewInterval the time between two renewals
+     * @param drainTimeout how long the work may take to stop
+     * @param verifyDelay the retry delay
+     * @param maxClockSkew how far apart two clocks may be
+     * @deprecated Use {@link #builder}.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public LeaseSettings(
+            String name,
+            String holderPrefix,
+            Duration ttl,
+            Duration renewInterval,
+            Duration drainTimeout,
+            Duration verifyDelay,
+            Duration maxClockSkew) {
+        this(name, holderPrefix, "", ttl, renewInterval, drainTimeout, verifyDelay, maxClockSkew);
+    }
+
+    /**
+     * The pause before a failed read or write is retried.
+     *
+     * @return the retry delay
+     * @deprecated Use {@link #retryDelay()}.
+     */
+    @Deprecated
+    public Duration verifyDelay() {
+        return retryDelay;
     }
 
     /**
@@ -111,7 +148,7 @@ public record LeaseSettings(
 
     private static void requireText(String setting, String value) {
         if (value.isBlank() || value.length() > MAX_TEXT || !isPlain(value)) {
-            throw LeaseConfigurationException.ofSetting(
+            throw new InvalidSettingException(
                     setting,
                     "'" + shown(value) + "'",
                     "it must have 1 to " + MAX_TEXT + " characters, not only blanks, and no control characters",
@@ -133,14 +170,14 @@ public record LeaseSettings(
 
     private static void requireDuration(String setting, Duration value, Duration least) {
         if (value.compareTo(least) < 0 || value.compareTo(LONGEST) > 0) {
-            throw LeaseConfigurationException.ofSetting(
+            throw new InvalidSettingException(
                     setting,
                     value.toString(),
                     "it must be between " + least + " and " + LONGEST.toDays() + " days",
                     "Write a duration with its unit, such as 30s or 500ms.");
         }
         if (!value.isZero() && value.compareTo(SHORTEST) < 0) {
-            throw LeaseConfigurationException.ofSetting(
+            throw new InvalidSettingException(
                     setting,
                     value.toString(),
                     "durations below a millisecond are not supported",
@@ -243,6 +280,19 @@ public record LeaseSettings(
         public Builder retryDelay(@Nullable Duration value) {
             retryDelay = value;
             return this;
+        }
+
+        /**
+         * Sets the retry delay.
+         *
+         * @param value the delay, or null for the default
+         * @return this builder
+         * @deprecated Use {@link #retryDelay}.
+         */
+        @Deprecated
+        @SuppressWarnings("InlineMeSuggester")
+        public Builder verifyDelay(@Nullable Duration value) {
+            return retryDelay(value);
         }
 
         /**

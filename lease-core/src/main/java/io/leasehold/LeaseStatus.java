@@ -44,6 +44,55 @@ public record LeaseStatus(
         @Nullable String stateFailure,
         String history) {
 
+    /**
+     * Creates a status without a history, of an instance that does not rest.
+     *
+     * @param phase see {@link #phase()}
+     * @param holder see {@link #holder()}
+     * @param epoch see {@link #epoch()}
+     * @param currentHolder see {@link #currentHolder()}
+     * @param remaining see {@link #remaining()}
+     * @param lastConfirmed see {@link #lastConfirmed()}
+     * @param sinceConfirmed see {@link #sinceConfirmed()}
+     * @param unverifiedRenews see {@link #unverifiedRenews()}
+     * @param unverifiedStreak see {@link #unverifiedStreak()}
+     * @param reachable see {@link #reachable()}
+     * @param lastFailure see {@link #lastFailure()}
+     * @param stateFailure see {@link #stateFailure()}
+     * @deprecated Use the canonical constructor.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public LeaseStatus(
+            LeasePhase phase,
+            String holder,
+            long epoch,
+            @Nullable String currentHolder,
+            Duration remaining,
+            @Nullable Instant lastConfirmed,
+            Duration sinceConfirmed,
+            long unverifiedRenews,
+            long unverifiedStreak,
+            boolean reachable,
+            @Nullable String lastFailure,
+            @Nullable String stateFailure) {
+        this(
+                (Phase) phase,
+                holder,
+                epoch,
+                currentHolder,
+                remaining,
+                Duration.ZERO,
+                lastConfirmed,
+                sinceConfirmed,
+                unverifiedRenews,
+                unverifiedStreak,
+                reachable,
+                lastFailure,
+                stateFailure,
+                "");
+    }
+
     static LeaseStatus notStarted(String holder) {
         return new LeaseStatus(
                 Phase.CLOSED,
@@ -86,7 +135,8 @@ public record LeaseStatus(
     }
 
     /** Where one contender stands. */
-    public enum Phase {
+    @SuppressWarnings("deprecation")
+    public enum Phase implements LeasePhase {
         /** Does not hold the lease, watches it, and claims it when it may. */
         STANDBY,
         /** Holds the lease; its listeners work. */

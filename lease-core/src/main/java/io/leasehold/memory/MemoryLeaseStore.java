@@ -3,6 +3,8 @@ package io.leasehold.memory;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
 import java.util.List;
 import java.util.UUID;
@@ -13,17 +15,27 @@ import org.jspecify.annotations.Nullable;
  * A lease in memory, shared by the contenders that are given the same object. It guarantees nothing beyond this process.
  * Safe for use by several threads.
  */
-final class MemoryLeaseStore extends ConditionalLeaseStore {
+public final class MemoryLeaseStore extends ConditionalLeaseStore {
     private final String leaseId = UUID.randomUUID().toString();
     private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
     private LeaseSnapshot current = LeaseSnapshot.empty(leaseId);
 
-    /** A lease that nobody has held. */
-    MemoryLeaseStore() {}
+    /** Creates an empty store, as {@link MemoryStores#lease()} does. */
+    public MemoryLeaseStore() {}
 
     @Override
     public synchronized LeaseSnapshot read() {
         return current;
+    }
+
+    /** Throws no checked exception, because memory always answers. */
+    @Override
+    public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) {
+        try {
+            return super.replace(expected, next);
+        } catch (LeaseStoreException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     @Override

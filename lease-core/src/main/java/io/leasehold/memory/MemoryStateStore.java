@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
  * The state in memory, fenced by epoch, shared by the contenders that are given the same object. Nothing of it outlives the
  * process. Safe for use by several threads.
  */
-final class MemoryStateStore extends ConditionalStateStore {
+public final class MemoryStateStore extends ConditionalStateStore {
     private @Nullable StateRecord current;
 
-    /** A state without entries that no epoch has opened. */
-    MemoryStateStore() {}
+    /** Creates an empty store, as {@link MemoryStores#state()} does. */
+    public MemoryStateStore() {}
 
     @Override
     protected synchronized @Nullable StateRecord read() {

@@ -185,6 +185,16 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
+     * Stops logging which instance has which partitions, from the next start on.
+     *
+     * @deprecated Set the level of this class's logger to WARN.
+     */
+    @Deprecated
+    public synchronized void logWarningsOnly() {
+        log = NOPLogger.NOP_LOGGER;
+    }
+
+    /**
      * What the partitions are called.
      *
      * @return the name from the settings

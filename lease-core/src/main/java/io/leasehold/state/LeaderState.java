@@ -86,7 +86,10 @@ public interface LeaderState {
      *
      * @throws IllegalStateException when this thread is in no transaction on the database that this state is in
      */
-    void fence();
+    default void fence() {
+        throw new IllegalStateException(
+                getClass().getName() + " does not implement fence(), so it cannot protect a transaction");
+    }
 
     /**
      * The epoch of the term that this state belongs to.

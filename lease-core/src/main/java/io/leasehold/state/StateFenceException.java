@@ -8,6 +8,9 @@ package io.leasehold.state;
 public class StateFenceException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
+    /** The epoch of the writer. */
+    private final long ownEpoch;
+
     /** The epoch that was found. */
     private final long foundEpoch;
 
@@ -24,6 +27,7 @@ public class StateFenceException extends RuntimeException {
     public StateFenceException(String location, long ownEpoch, long foundEpoch) {
         super("The state at " + location + " belongs to epoch " + foundEpoch + "; a write with epoch " + ownEpoch
                 + " is refused, and its outcome is unknown. This process no longer leads.");
+        this.ownEpoch = ownEpoch;
         this.foundEpoch = foundEpoch;
         this.foreignChange = false;
     }
@@ -37,6 +41,7 @@ public class StateFenceException extends RuntimeException {
     public StateFenceException(String location, long epoch) {
         super("The state at " + location + " was changed or set back after its leader, epoch " + epoch
                 + ", had written it. The change is kept: this term ends, and the next one begins with it.");
+        this.ownEpoch = epoch;
         this.foundEpoch = epoch;
         this.foreignChange = true;
     }
@@ -57,5 +62,16 @@ public class StateFenceException extends RuntimeException {
      */
     public boolean isForeignChange() {
         return foreignChange;
+    }
+
+    /**
+     * The epoch of the writer that was refused.
+     *
+     * @return its number
+     * @deprecated Use the term's {@code epoch()}.
+     */
+    @Deprecated
+    public long ownEpoch() {
+        return ownEpoch;
     }
 }

@@ -43,7 +43,15 @@ public class LeaseConfigurationException extends RuntimeException {
         this(null, problem, action, cause);
     }
 
-    private LeaseConfigurationException(
+    /**
+     * A refusal that may name a setting.
+     *
+     * @param setting the setting's name in kebab case, or null
+     * @param problem what is wrong, as a sentence
+     * @param action what to do, as one or more sentences
+     * @param cause what failed below, or null
+     */
+    protected LeaseConfigurationException(
             @Nullable String setting, String problem, String action, @Nullable Throwable cause) {
         super(printable(problem) + " " + action, cause);
         this.setting = setting;
@@ -69,7 +77,7 @@ public class LeaseConfigurationException extends RuntimeException {
      *
      * @return its name in kebab case, or null where it is no single setting
      */
-    public final @Nullable String setting() {
+    public @Nullable String setting() {
         return setting;
     }
 
@@ -78,7 +86,7 @@ public class LeaseConfigurationException extends RuntimeException {
      *
      * @return a sentence
      */
-    public final String problem() {
+    public String problem() {
         return problem;
     }
 
@@ -87,7 +95,7 @@ public class LeaseConfigurationException extends RuntimeException {
      *
      * @return one or more sentences
      */
-    public final String action() {
+    public String action() {
         return action;
     }
 
