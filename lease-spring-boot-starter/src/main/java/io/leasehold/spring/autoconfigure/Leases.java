@@ -187,7 +187,7 @@ final class Leases {
         }
     }
 
-    private LeaseSettings settings(String name) {
+    LeaseSettings settings(String name) {
         return spec(name).settings(context.getEnvironment());
     }
 
