@@ -1,7 +1,6 @@
 package io.leasehold.spring;
 
 import io.leasehold.Lease;
-import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -26,6 +25,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -33,6 +34,7 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 
@@ -41,6 +43,7 @@ import org.springframework.util.ClassUtils;
  * lease. In front of any other method it puts an advice. That comes before advices that begin something for the call, such
  * as a transaction, and inside {@code @Async}, so that it looks where and when the work is done.
  */
+@SuppressWarnings("deprecation")
 public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
         implements SmartInitializingSingleton {
     private static final long serialVersionUID = 1L;
@@ -77,6 +80,8 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     private final transient ObjectProvider<LeaderLifecycle> leases;
     private transient @Nullable EmbeddedValueResolver values;
 
+    private transient boolean interceptsMethods = true;
+
     /**
      * For the methods of all beans.
      *
@@ -95,6 +100,11 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     public void setBeanFactory(BeanFactory beanFactory) {
         super.setBeanFactory(beanFactory);
         values = new EmbeddedValueResolver((ConfigurableBeanFactory) beanFactory);
+        String environment = ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME;
+        interceptsMethods = !beanFactory.containsBean(environment)
+                || Binder.get(beanFactory.getBean(environment, Environment.class))
+                        .bind("lease.leader-only.enabled", Boolean.class)
+                        .orElse(true);
     }
 
     /** Checks that every lease that is named exists. */
@@ -149,7 +159,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         if (AnnotationUtils.isCandidateClass(targetClass, LeaderOnly.class) && scanned.add(targetClass)) {
             scan(targetClass);
         }
-        return super.isEligible(targetClass);
+        return interceptsMethods && super.isEligible(targetClass);
     }
 
     private void scan(Class<?> type) {
@@ -159,17 +169,19 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                 MethodIntrospector.selectMethods(type, (Method method) -> leaderOnly(method, type) != null)) {
             effective = true;
             LeaderOnly annotation = Objects.requireNonNull(leaderOnly(method, type));
-            if (!note(method, annotation)) {
+            if (!note(method, annotation) && interceptsMethods) {
                 BeanMethod annotated = new BeanMethod(type, method);
                 requireAdvisable(annotated);
                 methods.put(annotated, annotation.value());
             }
         }
         MethodIntrospector.selectMethods(
-                        type, (Method method) -> isScheduled(method) && leaderOnly(method, type) == null)
+                        type,
+                        (Method method) ->
+                                isScheduled(method) && (!interceptsMethods || leaderOnly(method, type) == null))
                 .forEach(method -> scheduledEverywhere.add(new BeanMethod(type, method)));
         if (ofType != null && !effective) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "@LeaderOnly on " + type.getName() + " has no effect: the class has no listener method and no"
                             + " @Scheduled method.",
                     "Annotate the methods that only the leader is to run.");
@@ -183,7 +195,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
             String id = Objects.requireNonNull(values).resolveStringValue(listener.getString("id"));
             if (id == null || id.isEmpty()) {
                 String name = "@" + listener.getType().getSimpleName();
-                throw new LeaseConfigurationException(
+                throw new UnsuitableListenerException(
                         "@LeaderOnly on " + element + ": its " + name
                                 + " has no id, and without one its container can't be found.",
                         "Set the attribute id of " + name + "."
@@ -193,7 +205,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
             }
             String other = listeners.putIfAbsent(id, annotation.value());
             if (other != null && !other.equals(annotation.value())) {
-                throw new LeaseConfigurationException(
+                throw new UnsuitableListenerException(
                         "Two listeners have the id '" + id + "', and @LeaderOnly names a different lease for each.",
                         "Give one of them another id.");
             }
@@ -260,12 +272,12 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                 .filter(each -> name.isEmpty() || each.name().equals(name))
                 .toList();
         if (all.isEmpty()) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "@LeaderOnly on " + where + " needs a leader, and a lease with partitions has none.",
                     "Add a lease without partitions under lease.leases.");
         }
         if (meant.size() != 1) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "@LeaderOnly on " + where
                             + (name.isEmpty() ? " names no lease" : " names the lease '" + name + "'")
                             + ", and the leases are "
@@ -285,7 +297,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         if (isForeign
                 || (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0
                 || Modifier.isFinal(annotated.type().getModifiers())) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "@LeaderOnly on " + annotated
                             + " has no effect: Spring can't intercept a method that is private, static or final, that is in a"
                             + " final class, or that is package-private and inherited from another package.",
@@ -293,13 +305,13 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         }
         MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
         if (CALLBACKS.stream().anyMatch(annotations::isPresent)) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "@LeaderOnly on " + annotated
                             + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
                     "Listen to the events LeadershipAcquired and LeadershipLost instead.");
         }
         if (annotations.stream(Scheduled.class).anyMatch(LeaderOnlyPostProcessor::runsOnce)) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "@LeaderOnly on " + annotated
                             + ", which is scheduled to run once after the start. It would never run if another instance"
                             + " led then.",
@@ -307,7 +319,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                             + " expression.");
         }
         if (method.getReturnType() != void.class && method.getReturnType() != Optional.class) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "@LeaderOnly on " + annotated + ", which returns "
                             + method.getReturnType().getSimpleName() + ": a skipped call has nothing to return.",
                     "Let it return nothing, or an Optional.");

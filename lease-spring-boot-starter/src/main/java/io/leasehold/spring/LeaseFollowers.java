@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
  * <p>While it runs, it looks for containers that were registered since about once a second, and keeps the process alive: in
  * an application whose containers are all held back, nothing else would.
  */
+@SuppressWarnings("deprecation")
 final class LeaseFollowers
         implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ApplicationContextEvent>, Ordered {
     /** Among listeners of the context's events: before scheduled methods, which begin with the same one. */
@@ -203,12 +205,12 @@ final class LeaseFollowers
             for (String name : wanted(lifecycle, found.keySet())) {
                 String other = leaseOf.putIfAbsent(name, lease);
                 if (other != null) {
-                    throw new LeaseConfigurationException(
+                    throw new UnsuitableListenerException(
                             "The listener '" + name + "' follows two leases, '" + other + "' and '" + lease + "'.",
                             "Let it follow one of them, by lease.leases.*.listeners or @LeaderOnly.");
                 }
                 if (twice.contains(name)) {
-                    throw new LeaseConfigurationException(
+                    throw new UnsuitableListenerException(
                             "Two listener containers are both named '" + name + "', and one of them follows the lease '"
                                     + lease + "'.",
                             "Give one of the listeners another id, or the bean another name.");
@@ -218,6 +220,7 @@ final class LeaseFollowers
                 }
             }
         }
+        leases().forEach(lifecycle -> addAvailable(lifecycle, found, leaseOf));
         Set<String> everywhere = new TreeSet<>(found.keySet());
         everywhere.removeAll(leaseOf.keySet());
         return everywhere;
@@ -238,6 +241,7 @@ final class LeaseFollowers
 
     private Collection<String> wanted(LeaderLifecycle lifecycle, Set<String> found) {
         Set<String> wanted = new LinkedHashSet<>(lifecycle.named());
+        wanted.removeIf(name -> name.startsWith(ListenerNames.IF_AVAILABLE));
         if (wanted.remove(EVERY)) {
             wanted.addAll(found);
         }
@@ -252,7 +256,7 @@ final class LeaseFollowers
         } else if (context.containsBean(name) && context.isTypeMatch(name, SmartLifecycle.class)) {
             lifecycle.followers().add(new ListenerContainer(name, context.getBean(name, SmartLifecycle.class)));
         } else if (complete) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableListenerException(
                     "The listener '" + name + "' is to follow the lease '" + lifecycle.name()
                             + "', but it is neither a listener's id nor the name of a lifecycle bean. Listener containers"
                             + " found: " + found.keySet() + ".",
@@ -261,10 +265,21 @@ final class LeaseFollowers
         }
     }
 
+    private static void addAvailable(
+            LeaderLifecycle lifecycle, Map<String, ListenerContainer> found, Map<String, String> leaseOf) {
+        found.forEach((name, container) -> {
+            if (lifecycle.named().contains(ListenerNames.IF_AVAILABLE + name)
+                    && leaseOf.putIfAbsent(name, lifecycle.name()) == null
+                    && !lifecycle.followers().isFollowedBy(name, container)) {
+                lifecycle.followers().add(container);
+            }
+        });
+    }
+
     private static void requireHeldBack(LeaderLifecycle lifecycle) {
         for (FollowedContainer container : lifecycle.followers().containers()) {
             if (container.startsByItself()) {
-                throw new LeaseConfigurationException(
+                throw new UnsuitableListenerException(
                         "'" + container.name() + "' is to follow the lease, but starts by itself.",
                         "Let its isAutoStartup() return false, or take it out of lease.listeners.");
             }

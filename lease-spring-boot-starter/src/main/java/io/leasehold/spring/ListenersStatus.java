@@ -28,8 +28,32 @@ public record ListenersStatus(
         long refusedMessages,
         long skippedCalls) {
 
+    /**
+     * Creates a status whose counters are zero.
+     *
+     * @param stage see {@link #stage()}
+     * @param since see {@link #since()}
+     * @param running see {@link #running()}
+     * @param stopped see {@link #stopped()}
+     * @param inFlight see {@link #inFlight()}
+     * @param startFailure see {@link #startFailure()}
+     * @deprecated Use the canonical constructor.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public ListenersStatus(
+            ListenersStage stage,
+            Duration since,
+            List<String> running,
+            List<String> stopped,
+            int inFlight,
+            @Nullable String startFailure) {
+        this((Stage) stage, since, running, stopped, inFlight, startFailure, 0, 0, 0);
+    }
+
     /** What the containers are doing. */
-    public enum Stage {
+    @SuppressWarnings("deprecation")
+    public enum Stage implements ListenersStage {
         /** None runs: this process does not lead. */
         HELD_BACK,
         /** The lease has been acquired, and they are starting. */
@@ -40,5 +64,17 @@ public record ListenersStatus(
         STOPPING,
         /** They are stopping and have used up the drain timeout. */
         STOP_NOT_CONFIRMED
+    }
+
+    /**
+     * Supports the call {@code lifecycle.listeners().status()}.
+     *
+     * @return this status
+     * @deprecated {@link LeaderLifecycle#listeners()} returns the status itself.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public ListenersStatus status() {
+        return this;
     }
 }

@@ -94,7 +94,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyItsPackageAndItsStoresKnowRedis = onlyKnows(
-            "redis|autoconfigure\\.(LeaseRedis|RedisBackEnd)",
+            "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|RedisBackEnd)",
             "org.springframework.data.redis..",
             "io.lettuce..",
             "io.leasehold.redis..");

@@ -90,4 +90,11 @@ public final class LeaseAutoConfiguration {
             ObjectProvider<ListenerSource> sources) {
         return LeaderLifecycle.holdingBack(context, leaderOnly, leases, sources);
     }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    UpgradeWarnings leaseUpgradeWarnings(LeaseProperties properties, ApplicationContext context) {
+        return new UpgradeWarnings(properties, context);
+    }
 }

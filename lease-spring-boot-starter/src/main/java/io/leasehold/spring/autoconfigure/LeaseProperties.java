@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.DeprecatedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
@@ -36,6 +37,9 @@ import org.springframework.boot.convert.DurationUnit;
  * @param spread Whether the instances know each other: they share several leases, and the live page shows who could take over.
  * @param weight How many partitions or shared leases this instance gets, in relation to other instances.
  * @param leases Several leases by name, instead of one. Unset properties are inherited from "lease".
+ * @param verifyDelay Delay before a failed read or write of the lease is retried, unless lease.retry-delay is set.
+ * @param integrationRole Role of the Spring Integration endpoints that run on the leader only.
+ * @param leaderOnly the methods that run on the leader only
  */
 @ConfigurationProperties("lease")
 record LeaseProperties(
@@ -54,7 +58,22 @@ record LeaseProperties(
         @DefaultValue("5") int startAttempts,
         @DefaultValue("false") boolean spread,
         @DefaultValue("1") int weight,
-        @DefaultValue Map<String, Named> leases) {
+        @DefaultValue Map<String, Named> leases,
+        @DurationUnit(ChronoUnit.NANOS) @Nullable Duration verifyDelay,
+        @Nullable String integrationRole,
+        @DefaultValue LeaderOnly leaderOnly) {
+
+    @Override
+    @DeprecatedConfigurationProperty(replacement = "lease.retry-delay")
+    public @Nullable Duration verifyDelay() {
+        return verifyDelay;
+    }
+
+    @Override
+    @DeprecatedConfigurationProperty(reason = "Add role:<name> to lease.listeners instead.")
+    public @Nullable String integrationRole() {
+        return integrationRole;
+    }
 
     /** The names of the leases that have partitions. */
     Set<String> partitioned() {
@@ -117,6 +136,8 @@ record LeaseProperties(
      * @param listeners Listener ids and bean names of the containers that run on the leader of this lease only.
      * @param startAttempts How often a listener that fails to start is tried before another instance gets this lease.
      * @param partitions Number of partitions that are spread over all instances, instead of one leader for all the work.
+     * @param verifyDelay Deprecated name of retry-delay.
+     * @param integrationRole Role of the Spring Integration endpoints that follow this lease. Deprecated: use listeners.
      */
     public record Named(
             @Nullable String holderId,
@@ -129,7 +150,9 @@ record LeaseProperties(
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration maxClockSkew,
             @Nullable List<String> listeners,
             @Nullable Integer startAttempts,
-            @Nullable Integer partitions) {}
+            @Nullable Integer partitions,
+            @DurationUnit(ChronoUnit.NANOS) @Nullable Duration verifyDelay,
+            @Nullable String integrationRole) {}
 
     /**
      * A directory of one of several leases.
@@ -137,4 +160,17 @@ record LeaseProperties(
      * @param path Directory of this lease or of its state. Defaults to a subdirectory with the lease's name.
      */
     public record NamedDirectory(@Nullable String path) {}
+
+    /**
+     * The methods that run on the leader only.
+     *
+     * @param enabled Whether a standby skips calls of LeaderOnly methods. If false, every instance runs them.
+     */
+    record LeaderOnly(@DefaultValue("true") boolean enabled) {
+        @Override
+        @DeprecatedConfigurationProperty(reason = "Use lease.store=none or lease.enabled=false in tests instead.")
+        public boolean enabled() {
+            return enabled;
+        }
+    }
 }

@@ -2,7 +2,10 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Named;
+import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.store.LeaseConfigurationException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -49,7 +52,7 @@ record LeaseSpec(
                     .ttl(said(Named::ttl, properties.ttl()))
                     .renewInterval(said(Named::renewInterval, properties.renewInterval()))
                     .drainTimeout(said(Named::drainTimeout, properties.drainTimeout()))
-                    .retryDelay(said(Named::retryDelay, properties.retryDelay()))
+                    .retryDelay(retryDelay())
                     .maxClockSkew(said(Named::maxClockSkew, properties.maxClockSkew()))
                     .build();
         } catch (LeaseConfigurationException e) {
@@ -59,7 +62,33 @@ record LeaseSpec(
 
     /** The ids and bean names of the containers that follow the lease. */
     List<String> listeners() {
-        return Objects.requireNonNullElse(said(Named::listeners, properties.listeners()), List.of());
+        List<String> names =
+                new ArrayList<>(Objects.requireNonNullElse(said(Named::listeners, properties.listeners()), List.of()));
+        String role = integrationRole();
+        if (role != null) {
+            names.add(ListenerNames.IF_AVAILABLE + ListenerNames.ROLE + role);
+        }
+        return names;
+    }
+
+    /** Not inherited, because a role can follow only one lease. */
+    @Nullable
+    String integrationRole() {
+        return own == null ? properties.integrationRole() : own.integrationRole();
+    }
+
+    private @Nullable Duration retryDelay() {
+        return usesVerifyDelay()
+                ? said(Named::verifyDelay, properties.verifyDelay())
+                : said(Named::retryDelay, properties.retryDelay());
+    }
+
+    /** A named lease's own value wins over an inherited one. On the same level, retry-delay wins. */
+    private boolean usesVerifyDelay() {
+        if (own != null && (own.retryDelay() != null || own.verifyDelay() != null)) {
+            return own.retryDelay() == null;
+        }
+        return properties.retryDelay() == null && properties.verifyDelay() != null;
     }
 
     int startAttempts() {
@@ -102,6 +131,9 @@ record LeaseSpec(
         if (setting.equals("name")) {
             return new LeaseConfigurationException(
                     "The lease's name, from " + nameSource() + ", breaks a rule: " + e.problem(), e.action(), e);
+        }
+        if (setting.equals("retry-delay") && usesVerifyDelay()) {
+            setting = "verify-delay";
         }
         String property = setting.equals("application") ? APPLICATION : "lease." + setting;
         String written = environment.getProperty(property);

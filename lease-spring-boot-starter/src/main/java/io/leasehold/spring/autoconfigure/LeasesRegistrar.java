@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.LeaseSettings;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
@@ -116,6 +117,9 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
         }
 
         private RuntimeBeanReference registerLease() {
+            if (name == null && own(LeaseSettings.class) == null) {
+                define(LeaseSettings.class, "settings", key());
+            }
             RuntimeBeanReference leases = own(LeaseStore.class);
             RuntimeBeanReference states = own(StateStore.class);
             boolean keepsState = states != null || keepsState(leases != null);
@@ -167,8 +171,22 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
             // An application may have its own "stateStore", say, of another type.
             String bean =
                     "leasehold." + (name == null ? "" : name + ".") + StringUtils.uncapitalize(type.getSimpleName());
+            definition.setFallback(type == LeaseSettings.class);
             registry.registerBeanDefinition(bean, definition);
+            if (type == LeaderLease.class || type == LeaderState.class || type == LeaderLifecycle.class) {
+                registerAlias(bean, type);
+            }
             return new RuntimeBeanReference(bean);
+        }
+
+        /** Applications may refer to these beans by their short names, such as leaderLease or ordersLeaderState. */
+        private void registerAlias(String bean, Class<?> type) {
+            String alias = name == null
+                    ? StringUtils.uncapitalize(type.getSimpleName())
+                    : name + (type == LeaderLease.class ? "Lease" : type.getSimpleName());
+            if (!beans.containsBean(alias)) {
+                registry.registerAlias(bean, alias);
+            }
         }
     }
 }

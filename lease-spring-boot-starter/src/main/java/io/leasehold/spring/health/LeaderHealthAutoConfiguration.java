@@ -24,6 +24,7 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnClass({HealthIndicator.class, HealthEndpointGroupsPostProcessor.class, SecurityContext.class})
 @ConditionalOnBooleanProperty("management.health.leader.enabled")
 @ConditionalOnBean(LeaderLease.class)
+@SuppressWarnings("deprecation")
 final class LeaderHealthAutoConfiguration {
     private static final String GROUP = "leader";
 

@@ -12,15 +12,17 @@ import org.springframework.boot.health.contributor.Health;
  *
  * <p>Not guaranteed: that a request which was sent here on the strength of it arrives while the lease is still held.
  */
-final class LeaderHealthIndicator extends AbstractHealthIndicator {
+public final class LeaderHealthIndicator extends AbstractHealthIndicator {
     private final LeaderLease lease;
 
     /**
-     * Whether this process leads with one lease.
+     * Creates the indicator.
      *
      * @param lease the lease
+     * @deprecated Set {@code management.health.leader.enabled=true}.
      */
-    LeaderHealthIndicator(LeaderLease lease) {
+    @Deprecated
+    public LeaderHealthIndicator(LeaderLease lease) {
         this.lease = lease;
     }
 

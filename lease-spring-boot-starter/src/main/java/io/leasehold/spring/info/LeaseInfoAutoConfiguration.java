@@ -15,6 +15,7 @@ import org.springframework.context.annotation.Bean;
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass({InfoContributor.class, ConditionalOnEnabledInfoContributor.class})
 @ConditionalOnBean(LeaderLease.class)
+@SuppressWarnings("deprecation")
 final class LeaseInfoAutoConfiguration {
 
     LeaseInfoAutoConfiguration() {}

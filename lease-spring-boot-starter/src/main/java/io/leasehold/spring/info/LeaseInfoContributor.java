@@ -12,15 +12,17 @@ import org.springframework.boot.actuate.info.InfoContributor;
  * Tells of the lease under {@code lease}: its name, this process's holder id, and its role; of several leases, each of these
  * in a list. Costs no I/O.
  */
-final class LeaseInfoContributor implements InfoContributor {
+public final class LeaseInfoContributor implements InfoContributor {
     private final List<LeaderLease> leases;
 
     /**
-     * The info of one or several leases.
+     * Creates the contributor.
      *
      * @param leases the leases
+     * @deprecated The starter registers one for all {@code LeaderLease} beans.
      */
-    LeaseInfoContributor(List<LeaderLease> leases) {
+    @Deprecated
+    public LeaseInfoContributor(List<LeaderLease> leases) {
         this.leases = List.copyOf(leases);
     }
 

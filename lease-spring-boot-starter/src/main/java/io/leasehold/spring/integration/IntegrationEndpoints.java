@@ -2,6 +2,7 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.ListenerNames;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -35,7 +36,7 @@ final class IntegrationEndpoints extends ListenerContainer {
 
     /** Of one role, of which there is at least one endpoint. */
     IntegrationEndpoints(String role, List<AbstractEndpoint> ofRole, ApplicationEventPublisher events) {
-        super("role:" + role, ofRole.get(0));
+        super(ListenerNames.ROLE + role, ofRole.get(0));
         this.role = role;
         this.endpoints = ofRole.stream()
                 .sorted(Comparator.comparingInt(Phased::getPhase))

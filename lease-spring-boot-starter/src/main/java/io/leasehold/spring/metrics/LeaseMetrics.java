@@ -2,6 +2,7 @@ package io.leasehold.spring.metrics;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseCounts.CommitOutcome;
+import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
@@ -68,6 +69,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
             binding.bindLease();
             binding.bindListeners();
             binding.bindCounts();
+            binding.bindRenewals();
         });
         partitioned.get().forEach(partitions -> bind(partitions, registry));
     }
@@ -169,6 +171,16 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     "Attempts to start the listeners that failed",
                     name,
                     () -> lifecycle.listeners().startFailures());
+        }
+
+        void bindRenewals() {
+            for (RenewOutcome outcome : RenewOutcome.values()) {
+                counter(
+                        "lease.renewals",
+                        "Renewals of the lease, by outcome",
+                        name.and("outcome", text(outcome)),
+                        () -> lease.counts().renewals().getOrDefault(outcome, 0L));
+            }
         }
 
         void bindCounts() {

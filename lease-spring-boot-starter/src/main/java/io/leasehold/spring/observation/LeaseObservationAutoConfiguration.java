@@ -20,6 +20,7 @@ import org.springframework.context.annotation.Lazy;
         afterName = "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration")
 @ConditionalOnClass(ObservationRegistry.class)
 @ConditionalOnBean(LeaderLease.class)
+@SuppressWarnings("deprecation")
 final class LeaseObservationAutoConfiguration {
 
     LeaseObservationAutoConfiguration() {}
@@ -29,8 +30,11 @@ final class LeaseObservationAutoConfiguration {
     @Lazy(false)
     @ConditionalOnMissingBean
     @ConditionalOnBean(ObservationRegistry.class)
-    LeaseObservations leaseObservations(ObjectProvider<LeaderLease> leases, ObservationRegistry registry) {
-        LeaseObservations observations = new LeaseObservations(registry);
+    LeaseObservations leaseObservations(
+            ObjectProvider<LeaderLease> leases,
+            ObservationRegistry registry,
+            ObjectProvider<LeaseObservationConvention> convention) {
+        LeaseObservations observations = new LeaseObservations(registry, convention.getIfAvailable());
         leases.stream().forEach(lease -> lease.addObserver(observations));
         return observations;
     }

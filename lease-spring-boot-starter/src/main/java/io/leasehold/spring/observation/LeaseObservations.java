@@ -1,6 +1,8 @@
 package io.leasehold.spring.observation;
 
 import io.leasehold.LeaseObserver;
+import io.leasehold.LeaseOperation;
+import io.leasehold.LeaseOutcome;
 import io.micrometer.common.KeyValue;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -15,30 +17,59 @@ import org.jspecify.annotations.Nullable;
  * store's write does in turn is part of it; a drain is waited for by no thread. A commit is written for several callers at
  * once, and no part of what any of them is doing.
  */
-final class LeaseObservations implements LeaseObserver {
+@SuppressWarnings("deprecation")
+public final class LeaseObservations implements LeaseObserver {
     private final ObservationRegistry registry;
+    private final @Nullable LeaseObservationConvention convention;
 
     /** Observations that nobody makes yet: a lease has to be told of its observer. */
     LeaseObservations(ObservationRegistry registry) {
+        this(registry, null);
+    }
+
+    /**
+     * Creates the observer.
+     *
+     * @param registry receives the observations
+     * @param convention replaces the default names and key values, or null
+     * @deprecated The starter observes all {@code LeaderLease} beans.
+     */
+    @Deprecated
+    public LeaseObservations(ObservationRegistry registry, @Nullable LeaseObservationConvention convention) {
         this.registry = registry;
+        this.convention = convention;
     }
 
     @Override
     public Observed begin(Operation operation, String lease, String holder, long epoch) {
-        return new Begun(Observation.createNotStarted("lease." + text(operation), registry)
-                .contextualName(text(operation) + " " + lease)
-                .lowCardinalityKeyValue("name", lease)
-                .lowCardinalityKeyValue("outcome", KeyValue.NONE_VALUE)
-                .highCardinalityKeyValue("epoch", Long.toString(epoch))
-                .highCardinalityKeyValue("holder", holder)
-                .start());
+        LeaseObservationContext context =
+                new LeaseObservationContext(LeaseOperation.valueOf(operation.name()), lease, holder, epoch);
+        if (convention != null) {
+            return new Begun(
+                    context,
+                    false,
+                    Observation.createNotStarted(convention.getName(context.getOperation()), () -> context, registry)
+                            .observationConvention(convention)
+                            .start());
+        }
+        return new Begun(
+                context,
+                true,
+                Observation.createNotStarted("lease." + text(operation), () -> context, registry)
+                        .contextualName(text(operation) + " " + lease)
+                        .lowCardinalityKeyValue("name", lease)
+                        .lowCardinalityKeyValue("outcome", KeyValue.NONE_VALUE)
+                        .highCardinalityKeyValue("epoch", Long.toString(epoch))
+                        .highCardinalityKeyValue("holder", holder)
+                        .start());
     }
 
     private static String text(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    private record Begun(Observation observation) implements Observed {
+    private record Begun(LeaseObservationContext context, boolean tagsOutcome, Observation observation)
+            implements Observed {
 
         @Override
         public Scope enter() {
@@ -47,7 +78,10 @@ final class LeaseObservations implements LeaseObserver {
 
         @Override
         public void end(Outcome outcome, @Nullable Throwable failure) {
-            observation.lowCardinalityKeyValue("outcome", text(outcome));
+            context.setOutcome(LeaseOutcome.valueOf(outcome.name()));
+            if (tagsOutcome) {
+                observation.lowCardinalityKeyValue("outcome", text(outcome));
+            }
             if (failure != null) {
                 observation.error(failure);
             }

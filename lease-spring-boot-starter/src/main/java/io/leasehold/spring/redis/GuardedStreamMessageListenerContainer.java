@@ -28,13 +28,20 @@ import org.springframework.data.redis.stream.Subscription;
  * @param <K> the type of the stream's key
  * @param <V> the type of its records
  */
-public final class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
+public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         implements StreamMessageListenerContainer<K, V> {
     private final StreamMessageListenerContainer<K, V> container;
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
     private volatile @Nullable ListenerContainer guard;
 
-    private GuardedStreamMessageListenerContainer(StreamMessageListenerContainer<K, V> container) {
+    /**
+     * Only for the deprecated subclass in {@code io.leasehold.spring}.
+     *
+     * @param container the container to wrap
+     * @deprecated Use {@link #of}.
+     */
+    @Deprecated
+    protected GuardedStreamMessageListenerContainer(StreamMessageListenerContainer<K, V> container) {
         this.container = container;
     }
 

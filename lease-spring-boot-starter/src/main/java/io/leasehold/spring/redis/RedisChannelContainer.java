@@ -1,13 +1,16 @@
 package io.leasehold.spring.redis;
 
+import io.leasehold.spring.GuardedRedisMessageListenerContainer;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.OptionalContainer;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 
 /**
  * A container of Redis channels. It has no place for a guard: a message that waits for a thread when the container is stopped
  * is still handled. {@code @LeaderOnly} on the listener method skips such a message.
  */
-final class RedisChannelContainer extends ListenerContainer {
+@SuppressWarnings("deprecation")
+final class RedisChannelContainer extends ListenerContainer implements OptionalContainer {
     private final RedisMessageListenerContainer container;
 
     RedisChannelContainer(String name, RedisMessageListenerContainer container) {
@@ -18,6 +21,9 @@ final class RedisChannelContainer extends ListenerContainer {
     @Override
     protected void holdBack() {
         container.setAutoStartup(false);
+        if (container instanceof GuardedRedisMessageListenerContainer guarded) {
+            guarded.guardWith(this);
+        }
     }
 
     /** Without the container's own callback, which does not always come. */
@@ -25,5 +31,12 @@ final class RedisChannelContainer extends ListenerContainer {
     protected void stop(Runnable whenStopped) {
         container.stop();
         whenStopped.run();
+    }
+
+    @Override
+    public boolean isUnused() {
+        return container.getClass() == RedisMessageListenerContainer.class
+                && container.isRunning()
+                && !container.isListening();
     }
 }

@@ -11,7 +11,7 @@ import org.springframework.core.env.Environment;
  * Keeps the leases of an application in memory, as {@link TestLeases}. Imported by {@link LeaseTest}; may be imported without JUnit.
  */
 @Configuration(proxyBeanMethods = false)
-class TestLeaseConfiguration {
+public class TestLeaseConfiguration {
 
     TestLeaseConfiguration() {}
 

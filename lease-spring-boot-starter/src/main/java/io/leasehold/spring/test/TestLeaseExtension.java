@@ -11,7 +11,14 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
  * Takes the application's leases away before each test, and gives test methods the {@link TestLease}, or {@link TestLeases},
  * of their application.
  */
-final class TestLeaseExtension implements BeforeEachCallback, ParameterResolver {
+public final class TestLeaseExtension implements BeforeEachCallback, ParameterResolver {
+    /**
+     * Creates the extension.
+     *
+     * @deprecated Use {@link LeaseTest}.
+     */
+    @Deprecated
+    public TestLeaseExtension() {}
 
     @Override
     public void beforeEach(ExtensionContext context) {
