@@ -162,6 +162,9 @@ final class LeaseRunner {
             watch.keep();
             long nextInNs = election.step();
             if (election.phase() != Phase.CLOSED) {
+                if (nextInNs > 0) {
+                    threads.warmUp();
+                }
                 return nextInNs;
             }
         }

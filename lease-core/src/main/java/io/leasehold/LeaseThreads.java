@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +33,8 @@ final class LeaseThreads {
     private static final long SLOW_BEGIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** The threads of this process. Declared last, because the constructor uses the constants above. */
-    static final LeaseThreads SHARED = new LeaseThreads(LeaseClock.SYSTEM, Workers.daemons("lease-timer"), Workers.SHARED);
+    static final LeaseThreads SHARED =
+            new LeaseThreads(LeaseClock.SYSTEM, Workers.daemons("lease-timer"), Workers.SHARED);
 
     private final LeaseClock clock;
     private final ThreadFactory timers;
@@ -41,6 +43,7 @@ final class LeaseThreads {
     private final Turns begins;
     private volatile List<LeaseRunner> runners = List.of();
     private volatile @Nullable Thread timer;
+    private final AtomicBoolean warm = new AtomicBoolean();
 
     /** Whether the timer has looked at everybody, and rests; whoever comes before that wakes it in any case. */
     private volatile boolean resting;
@@ -149,6 +152,13 @@ final class LeaseThreads {
             timer = null;
         }
         return timer != null;
+    }
+
+    /** Starts the warm-up in the background, once. */
+    void warmUp() {
+        if (warm.compareAndSet(false, true)) {
+            workers.execute(WarmUp::run);
+        }
     }
 
     /** Logs a failure that must not end the thread it came up on, not even where there is no memory to log it. */
