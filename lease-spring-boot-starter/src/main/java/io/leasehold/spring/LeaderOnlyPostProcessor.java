@@ -17,6 +17,8 @@ import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
@@ -50,6 +52,8 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
 
     /** Its container serves other listeners too, and a channel keeps no message: its calls are skipped instead. */
     private static final String REDIS_LISTENER = "org.springframework.data.redis.annotation.RedisListener";
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyPostProcessor.class);
 
     /** Methods that are called before there is a proxy, or past it. */
     private static final List<String> CALLBACKS =
@@ -299,12 +303,11 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                     "Listen to the events LeadershipAcquired and LeadershipLost instead.");
         }
         if (annotations.stream(Scheduled.class).anyMatch(LeaderOnlyPostProcessor::runsOnce)) {
-            throw new LeaseConfigurationException(
-                    "@LeaderOnly on " + annotated
-                            + ", which is scheduled to run once after the start. It would never run if another instance"
-                            + " led then.",
-                    "Listen to the event LeadershipAcquired instead, or give @Scheduled a delay, a rate or a cron"
-                            + " expression.");
+            LOG.warn(
+                    "The @LeaderOnly method {} is scheduled to run once after the start, and is skipped if another instance"
+                            + " leads then. Listen to the event LeadershipAcquired instead, or give @Scheduled a fixed delay,"
+                            + " a fixed rate or a cron expression",
+                    annotated);
         }
         if (method.getReturnType() != void.class && method.getReturnType() != Optional.class) {
             throw new LeaseConfigurationException(

@@ -41,7 +41,6 @@ final class LeaseFollowers
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseFollowers.class);
     private static final String EVERY = "*";
-    private static final Duration LONGEST_ELECTION = Duration.ofSeconds(3);
     private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
 
     private final ApplicationContext context;
@@ -51,6 +50,7 @@ final class LeaseFollowers
     private @Nullable List<ListenerSource> known;
     private @Nullable ThreadPoolTaskScheduler scheduler;
     private boolean failing;
+    private Duration electionTimeout = Duration.ofSeconds(3);
 
     /**
      * @param lifecycles the leases; not asked for before all singletons exist
@@ -65,6 +65,11 @@ final class LeaseFollowers
         this.leaderOnly = leaderOnly;
         this.lifecycles = lifecycles;
         this.sources = sources;
+    }
+
+    /** Sets how long the start of the context waits for the election. */
+    void setElectionTimeout(Duration timeout) {
+        electionTimeout = timeout;
     }
 
     /** Holds back what exists already: some of it may start in the first phase too. */
@@ -115,7 +120,7 @@ final class LeaseFollowers
      */
     private void awaitElection() {
         List<LeaderLifecycle> leases = leases();
-        ListenerContainer.waitWhile(() -> leases.stream().anyMatch(LeaderLifecycle::isUndecided), LONGEST_ELECTION);
+        ListenerContainer.waitWhile(() -> leases.stream().anyMatch(LeaderLifecycle::isUndecided), electionTimeout);
     }
 
     /** Before everything else, so that no container has been started yet. */

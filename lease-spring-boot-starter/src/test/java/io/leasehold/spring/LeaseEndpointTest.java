@@ -21,9 +21,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.json.JsonParserFactory;
@@ -39,16 +36,6 @@ class LeaseEndpointTest {
 
     private final HttpClient client = HttpClient.newHttpClient();
     private final LeaseStore store = MemoryStores.lease();
-
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
-    @AfterEach
-    void reset() {
-        Awaitility.reset();
-    }
 
     @Test
     void theJsonTellsWhoLeadsAndHowThisInstanceStands() throws Exception {
@@ -85,7 +72,9 @@ class LeaseEndpointTest {
 
     @Test
     void theJsonTellsOfEachInstanceWhetherItIsReadyIfTheyKnowEachOther() throws Exception {
-        String[] known = {"lease.spread=true", "lease.state.store=none", "lease.file.path=" + directory};
+        String[] known = {
+            "lease.spread=true", "lease.renew-interval=500ms", "lease.state.store=none", "lease.file.path=" + directory
+        };
         try (Application leader = leading(known);
                 Application second = standby(known);
                 Application third = standby(known);
@@ -165,7 +154,8 @@ class LeaseEndpointTest {
 
     @Test
     void anInstanceRestsUntilItIsToldToTakePartAgain() throws Exception {
-        try (Application only = leading(WRITABLE, "lease.ttl=2s", "lease.drain-timeout=500ms")) {
+        try (Application only =
+                leading(WRITABLE, "lease.ttl=2s", "lease.renew-interval=300ms", "lease.drain-timeout=500ms")) {
             only.lease().rest(Duration.ofHours(1));
             await().until(() -> only.lease().status().phase() == Phase.STANDBY);
             assertThat(part(lease(only), "instance"))
@@ -175,6 +165,8 @@ class LeaseEndpointTest {
             assertThat(post(only, "/lease/orders", "{\"rest\":\"2h\"}").body())
                     .contains("This instance didn't lead. This instance rests for 2h");
             assertThat(only.lease().status().resting()).isGreaterThan(Duration.ofHours(1));
+            assertThat(post(only, "/lease/orders", "{\"rest\":\"600000\"}").body())
+                    .contains("rests for 600000ms");
             assertThat(post(only, "/lease/orders", "{\"rest\":\"0s\"}").body())
                     .contains("This instance takes part again");
             await().until(only.lease()::isHeld);
@@ -190,9 +182,9 @@ class LeaseEndpointTest {
             HttpResponse<String> tooLong = post(leader, "/lease/orders", "{\"rest\":\"400d\"}");
             assertThat(tooLong.statusCode()).isEqualTo(400);
             assertThat(tooLong.body()).contains("365 days");
-            HttpResponse<String> unclear = post(leader, "/lease/orders", "{\"rest\":\"30\"}");
+            HttpResponse<String> unclear = post(leader, "/lease/orders", "{\"rest\":\"soon\"}");
             assertThat(unclear.statusCode()).isEqualTo(400);
-            assertThat(unclear.body()).contains("30, needs a unit");
+            assertThat(unclear.body()).contains("'soon' is not a valid duration");
             assertThat(leader.lease().isHeld()).isTrue();
         }
     }

@@ -6,12 +6,13 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.annotation.Qualifier;
@@ -32,6 +33,8 @@ import org.springframework.util.StringUtils;
  * several leases it has to be qualified by the lease's name, as these are.
  */
 final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
+    private static final Logger LOG = LoggerFactory.getLogger(LeasesRegistrar.class);
+
     private final Environment environment;
     private final ConfigurableListableBeanFactory beans;
 
@@ -42,7 +45,7 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
 
     @Override
     public void registerBeanDefinitions(AnnotationMetadata importing, BeanDefinitionRegistry registry) {
-        requireNoneInParent();
+        warnOfLeasesInParent();
         Map<String, LeaseProperties.Named> leases = Binder.get(environment)
                 .bind("lease.leases", Bindable.mapOf(String.class, LeaseProperties.Named.class))
                 .orElse(Map.of());
@@ -60,13 +63,12 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
     }
 
     /** The beans of the parent would follow other leases than those of this context, or none. */
-    private void requireNoneInParent() {
+    private void warnOfLeasesInParent() {
         BeanFactory parent = beans.getParentBeanFactory();
         if (parent != null && parent.containsBean(Leases.BEAN)) {
-            throw new LeaseConfigurationException(
-                    "This application context and its parent both have leases, which would compete with each other.",
-                    "Exclude LeaseAutoConfiguration from one of them. Keep it in the one with the listeners and the"
-                            + " @LeaderOnly methods.");
+            LOG.warn(
+                    "This application context and its parent both have leases. Listeners and @LeaderOnly methods of this"
+                            + " context may run on every instance. Exclude LeaseAutoConfiguration from the context that has none of them");
         }
     }
 

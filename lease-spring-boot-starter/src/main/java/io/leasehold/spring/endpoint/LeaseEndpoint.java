@@ -84,27 +84,20 @@ final class LeaseEndpoint {
         long epoch = lease.current().map(Lease::epoch).orElse(0L);
         String rests = "";
         try {
-            if (rest == null) {
+            if (rest == null || rest.isEmpty()) {
                 lease.stepDown();
             } else {
-                Duration time = time(rest);
+                Duration time = DurationStyle.detectAndParse(rest);
                 lease.rest(time);
                 if (time.isZero()) {
                     return Answer.of("This instance takes part again", lease);
                 }
-                rests = ". This instance rests for " + rest;
+                rests = ". This instance rests for " + rest + (rest.matches("[+]?[0-9]+") ? "ms" : "");
             }
         } catch (IllegalArgumentException e) {
             return Answer.refused(WebEndpointResponse.STATUS_BAD_REQUEST, String.valueOf(e.getMessage()));
         }
         return Answer.of((epoch == 0 ? "This instance didn't lead" : awaitSuccessor(lease, epoch)) + rests, lease);
-    }
-
-    private static Duration time(String rest) {
-        if (rest.matches("[+-]?[0-9]+")) {
-            throw new IllegalArgumentException("The time to rest, " + rest + ", needs a unit, such as " + rest + "m");
-        }
-        return DurationStyle.detectAndParse(rest);
     }
 
     private static String awaitSuccessor(LeaderLease lease, long epoch) throws InterruptedException {

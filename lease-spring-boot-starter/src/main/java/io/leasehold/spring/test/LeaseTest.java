@@ -29,9 +29,9 @@ import org.springframework.test.context.TestPropertySource;
             "lease.enabled=true",
             "lease.store=file",
             "lease.spread=false",
-            "lease.ttl=10s",
+            "lease.ttl=3s",
             "lease.renew-interval=100ms",
             "lease.retry-delay=50ms",
-            "lease.drain-timeout=5s"
+            "lease.drain-timeout=1500ms"
         })
 public @interface LeaseTest {}

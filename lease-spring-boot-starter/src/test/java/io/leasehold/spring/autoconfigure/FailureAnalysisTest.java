@@ -231,13 +231,12 @@ class FailureAnalysisTest {
                 .contains("isAutoStartup()");
     }
 
-    /** Otherwise its annotated methods would run on every instance. */
+    /** Its annotated methods may run on every instance. */
     @Test
     void aContextWhoseParentHasLeasesIsExplained(CapturedOutput output) {
         String path = "lease.file.path=" + directory.resolve("lease");
         try (ConfigurableApplicationContext parent = run("lease.name=orders", path)) {
-            assertThatException()
-                    .isThrownBy(() -> application().parent(parent).run().close());
+            application().parent(parent).run().close();
         }
         assertThat(output).contains("and its parent both have leases").contains("Exclude LeaseAutoConfiguration");
     }
