@@ -13,6 +13,7 @@ import io.leasehold.store.LeaseStoreException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,18 +22,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CloseTest {
-    private static final Duration TTL = Duration.ofSeconds(3);
+    private static final Duration LONG = Duration.ofHours(1);
+
+    /** For tests of expiry. The clock is manual, but close() sleeps this long in real time before it reads the clock again. */
+    private static final Duration TTL = Duration.ofMillis(600);
 
     @TempDir
     Path directory;
 
+    private final ManualTime time = new ManualTime();
     private final LeaseStore memory = MemoryStores.lease();
     private final HookedLeaseStore store = new HookedLeaseStore(memory);
     private final CallRecorder recorder = new CallRecorder();
 
-    private static LeaderLease contender(LeaseStore store, Duration ttl, CallRecorder recorder) {
-        LeaderLease lease =
-                new LeaderLease(LeaseSettings.builder("orders").ttl(ttl).build(), store, null);
+    private LeaderLease contender(LeaseStore store, Duration ttl, CallRecorder recorder) {
+        LeaderLease lease = time.lease(LeaseSettings.builder("orders").ttl(ttl).build(), store, null);
         lease.addListener(recorder);
         return lease;
     }
@@ -60,6 +64,15 @@ class CloseTest {
         });
     }
 
+    private void closeAndReachTheDeadline(LeaderLease lease) {
+        FutureTask<Boolean> close = closing(lease);
+        begin(close);
+        await().until(() -> lease.status().phase() == Phase.DRAINING);
+        assertThat(close).isNotDone();
+        time.advance(TTL.minus(lease.settings().margin()));
+        await().until(close::isDone);
+    }
+
     private static Thread begin(FutureTask<?> task) {
         Thread thread = new Thread(task, "closer");
         thread.start();
@@ -68,14 +81,17 @@ class CloseTest {
 
     @Test
     void aReleaseThatFailsIsRepeated() {
-        LeaderLease lease = leading(Duration.ofMinutes(1));
+        LeaderLease lease = leading(LONG);
         AtomicInteger failures = new AtomicInteger(2);
         store.beforeWrite = () -> {
             if (failures.getAndDecrement() > 0) {
                 throw new IllegalStateException("chosen by the test");
             }
         };
-        lease.close();
+        FutureTask<Boolean> close = closing(lease);
+        begin(close);
+        time.advanceUntil(Duration.ofMillis(50), close::isDone);
+        assertThat(failures).hasNegativeValue();
         assertThat(isReleased()).isTrue();
     }
 
@@ -91,7 +107,7 @@ class CloseTest {
 
     @Test
     void closingStopsTheWorkReleasesAndIsIdempotent() {
-        LeaderLease lease = leading(Duration.ofSeconds(30));
+        LeaderLease lease = leading(LONG);
         AtomicBoolean releasedWhileWorking = new AtomicBoolean();
         recorder.onSurrendered = () -> releasedWhileWorking.set(isReleased());
         lease.close();
@@ -105,9 +121,9 @@ class CloseTest {
 
     @Test
     void closingAStandbyTellsNoListener() {
-        LeaderLease leader = leading(Duration.ofSeconds(30));
+        LeaderLease leader = leading(LONG);
         CallRecorder idle = new CallRecorder();
-        LeaderLease standby = contender(memory, Duration.ofSeconds(30), idle);
+        LeaderLease standby = contender(memory, LONG, idle);
         standby.start();
         standby.stepDown();
         await().until(() -> standby.status().currentHolder() != null);
@@ -119,7 +135,7 @@ class CloseTest {
 
     @Test
     void closingFromInsideAListenerDoesNotWaitForItself() {
-        LeaderLease lease = contender(store, Duration.ofSeconds(30), recorder);
+        LeaderLease lease = contender(store, LONG, recorder);
         recorder.onAcquired = lease::close;
         recorder.onSurrendered = lease::close;
         lease.start();
@@ -133,9 +149,12 @@ class CloseTest {
         try (LeaderLease lease = leading(TTL);
                 Gate gate = new Gate()) {
             store.beforeWrite = gate::pass;
+            time.advance(lease.settings().renewInterval());
             gate.awaitReached();
             FutureTask<Boolean> close = closing(lease);
             begin(close);
+            await().until(() -> recorder.calls.size() == 2);
+            time.advance(TTL);
             assertThat(close.get(1, TimeUnit.MINUTES)).isFalse();
             assertThat(gate.isOpen()).isFalse();
             assertThat(lease.isHeld()).isFalse();
@@ -146,14 +165,14 @@ class CloseTest {
 
     @Test
     void closingAStandbyWhoseStoreHangsReturnsSoonAndNeverLeads() throws Exception {
-        LeaderLease lease = contender(store, Duration.ofSeconds(30), recorder);
+        LeaderLease lease = contender(store, TTL, recorder);
         try (Gate gate = new Gate()) {
             store.beforeWrite = gate::pass;
             lease.start();
             gate.awaitReached();
             FutureTask<Boolean> close = closing(lease);
             begin(close);
-            close.get(20, TimeUnit.SECONDS);
+            close.get(1, TimeUnit.MINUTES);
             assertThat(gate.isOpen()).isFalse();
         }
         await().until(() -> lease.status().phase() == Phase.CLOSED);
@@ -163,7 +182,7 @@ class CloseTest {
 
     @Test
     void anInterruptEndsTheWaitAndNotTheClosing() throws Exception {
-        LeaderLease lease = leading(Duration.ofSeconds(60));
+        LeaderLease lease = leading(LONG);
         try (Gate gate = new Gate()) {
             recorder.onSurrendered = gate::pass;
             FutureTask<Boolean> close = closing(lease);
@@ -171,7 +190,7 @@ class CloseTest {
             gate.awaitReached();
             assertThat(close.isDone()).isFalse();
             closer.interrupt();
-            assertThat(close.get(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(close.get(1, TimeUnit.MINUTES)).isTrue();
             assertThat(lease.isHeld()).isTrue();
             assertThat(isReleased()).isFalse();
         }
@@ -182,7 +201,7 @@ class CloseTest {
     @Test
     void aThreadThatWasInterruptedBeforeClosesAllTheSame() throws Exception {
         LeaseStore files = FileStores.lease(directory, "orders", FileStores.Options.DEFAULTS);
-        LeaderLease lease = contender(files, Duration.ofSeconds(30), recorder);
+        LeaderLease lease = contender(files, LONG, recorder);
         lease.start();
         await().until(lease::isHeld);
         FutureTask<Boolean> close = new FutureTask<>(() -> {
@@ -191,7 +210,7 @@ class CloseTest {
             return Thread.currentThread().isInterrupted();
         });
         begin(close);
-        assertThat(close.get(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(close.get(1, TimeUnit.MINUTES)).isTrue();
         await().until(() -> lease.status().phase() == Phase.CLOSED);
         assertThat(files.read().record())
                 .isNotNull()
@@ -205,7 +224,7 @@ class CloseTest {
 
     @Test
     void aStartAfterACloseIsAnotherHolderThatLeadsAgain() {
-        LeaderLease lease = leading(Duration.ofSeconds(30));
+        LeaderLease lease = leading(LONG);
         String first = lease.status().holder();
         Lease firstTerm = lease.current().orElseThrow();
         lease.close();
@@ -222,20 +241,21 @@ class CloseTest {
     @Test
     void workThatDoesNotStopInTimeIsNotReleasedAndAnotherLeadsOnlyAfterTheTerm() {
         CallRecorder successor = new CallRecorder();
-        AtomicBoolean overlapped = new AtomicBoolean();
+        CompletableFuture<Boolean> overlapped = new CompletableFuture<>();
         try (LeaderLease lease = leading(TTL);
                 LeaderLease other = contender(memory, TTL, successor);
                 Gate gate = new Gate()) {
             Lease term = lease.current().orElseThrow();
-            successor.onAcquired = () -> overlapped.set(term.isHeld());
+            successor.onAcquired = () -> overlapped.complete(term.isHeld());
             recorder.onSurrendered = gate::pass;
             other.start();
-            lease.close();
+            closeAndReachTheDeadline(lease);
             assertThat(gate.isOpen()).isFalse();
             assertThat(term.isHeld()).isFalse();
             assertThat(isReleased()).isFalse();
-            await().until(() -> successor.calls.contains("acquired 2"));
-            assertThat(overlapped).isFalse();
+            assertThat(successor.calls).isEmpty();
+            time.advanceUntil(TTL.dividedBy(50), overlapped::isDone);
+            assertThat(overlapped).isCompletedWithValue(false);
         }
     }
 
@@ -246,7 +266,7 @@ class CloseTest {
             recorder.onAcquired = gate::pass;
             lease.start();
             gate.awaitReached();
-            lease.close();
+            closeAndReachTheDeadline(lease);
             await().until(() -> lease.status().phase() == Phase.CLOSED);
             assertThat(gate.isOpen()).isFalse();
             assertThat(recorder.calls).containsExactly("acquired 1");
@@ -254,7 +274,8 @@ class CloseTest {
         await().until(() -> recorder.calls.size() == 2);
         assertThat(recorder.calls).containsExactly("acquired 1", "surrendered 1 CLOSED");
         lease.start();
-        await().until(() -> recorder.calls.contains("acquired 2"));
+        time.advanceUntil(TTL.dividedBy(50), () -> recorder.calls.size() > 2);
+        assertThat(recorder.calls.get(2)).startsWith("acquired");
         lease.close();
     }
 

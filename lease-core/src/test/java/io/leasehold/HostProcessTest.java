@@ -8,7 +8,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -137,10 +136,15 @@ class HostProcessTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void aRealProcessThatNobodyReapsHasEnded() throws Exception {
-        Process parent = new ProcessBuilder("sh", "-c", "sleep 0.2 & echo $!; exec sleep 100").start();
+        Process parent = new ProcessBuilder("sh", "-c", "sleep 100 & echo $!; exec sleep 100").start();
         try (BufferedReader output = parent.inputReader()) {
-            String name = nameOf(Long.parseLong(output.readLine()));
-            await().atMost(Duration.ofSeconds(10)).until(() -> new HostProcess(PROC).hasEnded(name, false));
+            long pid = Long.parseLong(output.readLine());
+            String name = nameOf(pid);
+            // The shell would reap its child; sleep does not.
+            await().until(() ->
+                    Files.readString(PROC.resolve(parent.pid() + "/comm")).startsWith("sleep"));
+            ProcessHandle.of(pid).orElseThrow().destroyForcibly();
+            await().until(() -> new HostProcess(PROC).hasEnded(name, false));
         } finally {
             parent.destroyForcibly().waitFor();
         }

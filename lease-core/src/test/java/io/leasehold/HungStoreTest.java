@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Real threads: a store that hangs for longer than the ttl keeps no work running. */
 class HungStoreTest {
-    private static final Duration TTL = Duration.ofSeconds(3);
+    private static final Duration TTL = Duration.ofHours(1);
+    private static final Duration RENEW = Duration.ofMillis(200);
 
     /** Where a renew can hang. */
     private enum Call {
@@ -42,6 +44,7 @@ class HungStoreTest {
         }
     }
 
+    private final ManualTime time = new ManualTime();
     private final LeaseStore memory = MemoryStores.lease();
     private final HookedLeaseStore store = new HookedLeaseStore(memory);
     private final CallRecorder recorder = new CallRecorder();
@@ -50,12 +53,21 @@ class HungStoreTest {
         LeaseSettings settings = LeaseSettings.builder("orders")
                 .holderPrefix("a")
                 .ttl(TTL)
-                .renewInterval(Duration.ofMillis(200))
+                .renewInterval(RENEW)
                 .drainTimeout(drainTimeout)
                 .build();
-        LeaderLease lease = new LeaderLease(settings, store, states);
+        LeaderLease lease = time.lease(settings, store, states);
         lease.addListener(recorder);
         return lease;
+    }
+
+    /** A standby counts the ttl from the end of its first read, which is certain once it has read again. */
+    private void standByForATtl(LeaderLease lease) {
+        await().until(() -> lease.status().phase() == Phase.STANDBY);
+        AtomicInteger reads = new AtomicInteger();
+        store.beforeRead = reads::incrementAndGet;
+        time.advanceUntil(Duration.ZERO, () -> reads.get() > 1);
+        time.advance(TTL);
     }
 
     @ParameterizedTest
@@ -66,8 +78,10 @@ class HungStoreTest {
             lease.start();
             await().until(() -> recorder.calls.contains("acquired 1"));
             call.hook(store, gate::pass);
+            time.advance(RENEW);
             gate.awaitReached();
             Lease term = lease.current().orElseThrow();
+            time.advance(TTL);
 
             await().until(() -> recorder.calls.contains("surrendered 1 EXPIRED"));
             assertThat(gate.isOpen()).isFalse();
@@ -77,6 +91,7 @@ class HungStoreTest {
 
             call.hook(store, () -> {});
             gate.open();
+            standByForATtl(lease);
             await().until(() -> recorder.calls.contains("acquired 2"));
             assertThat(recorder.calls).containsExactly("acquired 1", "surrendered 1 EXPIRED", "acquired 2");
             assertThat(lease.requireEpoch()).isEqualTo(2);
@@ -95,9 +110,12 @@ class HungStoreTest {
             lease.start();
             await().until(() -> recorder.calls.contains("acquired 1"));
             store.beforeWrite = gate::pass;
+            time.advance(RENEW);
             gate.awaitReached();
+            time.advance(TTL.dividedBy(2));
             await().until(() -> recorder.calls.contains("surrendered 1 UNCONFIRMED"));
             await().untilAtomic(heldWhenTold, value -> assertThat(value).isTrue());
+            time.advance(TTL.dividedBy(2));
             await().until(() -> !lease.isHeld());
             assertThat(gate.isOpen()).isFalse();
             LeaseSnapshot left = memory.read();
@@ -114,9 +132,10 @@ class HungStoreTest {
             gate.awaitReached();
             assertThat(memory.read().epoch()).isEqualTo(1);
             assertThat(lease.isHeld()).isFalse();
-            await().pollDelay(TTL).until(() -> true);
+            time.advance(TTL);
             store.afterWrite = () -> {};
             gate.open();
+            standByForATtl(lease);
             await().until(lease::isHeld);
             assertThat(lease.requireEpoch()).isEqualTo(2);
             await().until(() -> !recorder.calls.isEmpty());
@@ -164,6 +183,8 @@ class HungStoreTest {
             assertThat(lease.isHeld()).isTrue();
 
             lease.stepDown();
+            await().until(() -> recorder.calls.size() == 2);
+            time.advance(TTL);
             await().until(() -> !lease.isHeld());
             assertThat(recorder.calls).containsExactly("acquired 1", "surrendered 1 STEPPED_DOWN");
             assertThat(failureOf(commit))
@@ -172,6 +193,7 @@ class HungStoreTest {
             assertThat(gate.isOpen()).isFalse();
 
             states.beforeWrite = () -> {};
+            standByForATtl(lease);
             await().until(lease::isHeld);
             lease.state().commit("position", "2");
             gate.open();

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** An interrupt of a thread that calls the lease, or works for it, stays with that thread and harms no term. */
 @Timeout(120)
 class InterruptedCallersTest {
-    private static final Duration TTL = Duration.ofSeconds(20);
+    private static final Duration TTL = Duration.ofHours(1);
 
     @TempDir
     Path directory;
@@ -109,18 +108,14 @@ class InterruptedCallersTest {
     @Test
     void interruptsOfTheThreadsThatRenewEndNoTerm() {
         lead();
-        await().pollInterval(Duration.ofMillis(5))
-                .during(Duration.ofSeconds(2))
-                .atMost(1, TimeUnit.MINUTES)
-                .until(() -> {
-                    Thread.getAllStackTraces().keySet().stream()
-                            .filter(thread -> thread.getName().startsWith("lease-"))
-                            .forEach(Thread::interrupt);
-                    return lease.isHeld();
-                });
+        await().pollInterval(Duration.ofMillis(5)).during(Duration.ofSeconds(2)).until(() -> {
+            Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().startsWith("lease-"))
+                    .forEach(Thread::interrupt);
+            return lease.isHeld();
+        });
         Instant before = Objects.requireNonNull(lease.status().lastConfirmed());
-        await().atMost(1, TimeUnit.MINUTES)
-                .until(() -> !before.equals(lease.status().lastConfirmed()));
+        await().until(() -> !before.equals(lease.status().lastConfirmed()));
         lease.state().commit("orders", "17");
         assertThat(lease.requireEpoch()).isEqualTo(1);
         assertThat(recorder.calls).containsExactly("acquired 1");

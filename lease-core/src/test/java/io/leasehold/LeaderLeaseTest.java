@@ -25,7 +25,7 @@ class LeaderLeaseTest {
     @TempDir
     Path directory;
 
-    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final Duration LONG = Duration.ofHours(1);
 
     private final CallRecorder recorder = new CallRecorder();
     private final List<LeaderLease> onFiles = new ArrayList<>();
@@ -41,7 +41,8 @@ class LeaderLeaseTest {
         LeaderLease lease = new LeaderLease(
                 LeaseSettings.builder("orders")
                         .holderPrefix(prefix)
-                        .ttl(Duration.ofSeconds(6))
+                        .ttl(LONG)
+                        .renewInterval(Duration.ofMillis(200))
                         .build(),
                 FileStores.lease(directory, "orders", FileStores.Options.DEFAULTS),
                 FileStores.state(directory.resolve("state"), "orders", FileStores.Options.DEFAULTS));
@@ -205,7 +206,8 @@ class LeaderLeaseTest {
     private static LeaderLease of(String application, LeaseStore store) {
         LeaseSettings settings = LeaseSettings.builder("orders")
                 .application(application)
-                .ttl(Duration.ofSeconds(6))
+                .ttl(LONG)
+                .renewInterval(Duration.ofMillis(200))
                 .build();
         return new LeaderLease(settings, store, null);
     }

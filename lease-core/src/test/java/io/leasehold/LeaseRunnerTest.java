@@ -20,13 +20,22 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.NOPLogger;
 
 class LeaseRunnerTest {
-    private static final Duration LONG = Duration.ofMinutes(30);
+    private static final Duration LONG = Duration.ofHours(1);
+    private static final Duration OFTEN = Duration.ofMillis(100);
 
+    private final LeaseCounters counters = new LeaseCounters();
     private final LeaseStore memory = MemoryStores.lease();
     private final HookedLeaseStore store = new HookedLeaseStore(memory);
 
     private LeaseRunner runner(Duration ttl) {
-        LeaseSettings settings = LeaseSettings.builder("orders").ttl(ttl).build();
+        return runner(ttl, ttl.dividedBy(6));
+    }
+
+    private LeaseRunner runner(Duration ttl, Duration renewInterval) {
+        LeaseSettings settings = LeaseSettings.builder("orders")
+                .ttl(ttl)
+                .renewInterval(renewInterval)
+                .build();
         LeaseContext context = new LeaseContext(
                 settings,
                 "host-1",
@@ -34,7 +43,7 @@ class LeaseRunnerTest {
                 null,
                 LeaseClock.SYSTEM,
                 new LeaseMemory(ttl),
-                new LeaseCounters(),
+                counters,
                 new ListenerCalls(),
                 new Observers(),
                 LeaseThreads.SHARED.workers(),
@@ -50,9 +59,9 @@ class LeaseRunnerTest {
         return lease != null && lease.isHeld();
     }
 
-    private static boolean close(LeaseRunner runner) {
+    private static void close(LeaseRunner runner) {
         runner.election().close();
-        return runner.awaitFinish();
+        await().until(runner::awaitFinish);
     }
 
     @Test
@@ -61,7 +70,7 @@ class LeaseRunnerTest {
         AtomicReference<LeaseRunner> started = new AtomicReference<>();
         store.onWatchClose =
                 () -> finishedBefore.add(Objects.requireNonNull(started.get()).awaitFinish());
-        LeaseRunner runner = runner(Duration.ofSeconds(1));
+        LeaseRunner runner = runner(LONG, OFTEN);
         started.set(runner);
         runner.start();
         await().until(() -> isHeld(runner));
@@ -80,15 +89,15 @@ class LeaseRunnerTest {
         };
         LeaseRunner runner = runner(Duration.ofSeconds(1));
         runner.start();
-        await().atMost(Duration.ofSeconds(30)).until(() -> attempts.get() == 3);
+        await().until(() -> attempts.get() == 3);
         await().until(() -> isHeld(runner));
-        assertThat(close(runner)).isTrue();
+        close(runner);
         assertThat(attempts).hasValue(3);
     }
 
     @Test
     void aWatchThatHangsDelaysNoStepAndIsClosedWhenItComes() throws Exception {
-        LeaseRunner runner = runner(Duration.ofSeconds(1));
+        LeaseRunner runner = runner(LONG, OFTEN);
         try (Gate gate = new Gate()) {
             store.beforeWatch = gate::pass;
             runner.start();
@@ -96,6 +105,7 @@ class LeaseRunnerTest {
             await().until(() -> isHeld(runner));
             runner.election().close();
             await().until(() -> Objects.requireNonNull(memory.read().record()).released());
+            await().until(() -> runner.election().phase() == Phase.CLOSED);
             assertThat(runner.awaitFinish()).as("while a watch may still begin").isFalse();
         }
         await().until(runner::awaitFinish);
@@ -117,7 +127,7 @@ class LeaseRunnerTest {
             memory.replace(memory.read(), others.released(1));
         }
         await().until(() -> isHeld(runner));
-        assertThat(close(runner)).isTrue();
+        close(runner);
     }
 
     @Test
@@ -128,16 +138,16 @@ class LeaseRunnerTest {
                 throw new AssertionError("a fault of the store");
             }
         };
-        LeaseRunner runner = runner(Duration.ofSeconds(30));
+        LeaseRunner runner = runner(LONG, OFTEN);
         runner.start();
         await().until(() -> isHeld(runner));
         assertThat(reads).hasValueGreaterThanOrEqualTo(3);
-        assertThat(close(runner)).isTrue();
+        close(runner);
     }
 
     @Test
     void anErrorOutOfARenewDoesNotEndTheElection() {
-        LeaseRunner runner = runner(Duration.ofSeconds(3));
+        LeaseRunner runner = runner(LONG, OFTEN);
         runner.start();
         await().until(() -> isHeld(runner));
         AtomicInteger writes = new AtomicInteger();
@@ -148,7 +158,25 @@ class LeaseRunnerTest {
         };
         await().until(() -> writes.get() >= 3);
         assertThat(isHeld(runner)).isTrue();
-        assertThat(close(runner)).isTrue();
+        close(runner);
+    }
+
+    /** In real time, because moving a manual clock wakes the timer. Nothing but the timer can end this term. */
+    @Test
+    void theTimerEndsATermWhoseRenewalHangs() {
+        LeaseRunner runner = runner(Duration.ofSeconds(1));
+        try (Gate gate = new Gate()) {
+            store.beforeWrite = () -> {
+                if (runner.election().lease() != null) {
+                    gate.pass();
+                }
+            };
+            runner.start();
+            gate.awaitReached();
+            await().until(() ->
+                    counters.counts().surrendered().values().stream().anyMatch(count -> count > 0));
+        }
+        close(runner);
     }
 
     @Test
@@ -165,7 +193,7 @@ class LeaseRunnerTest {
             runner.wake();
         }
         await().until(() -> isHeld(runner));
-        assertThat(close(runner)).isTrue();
+        close(runner);
     }
 
     @Test
@@ -189,7 +217,7 @@ class LeaseRunnerTest {
         });
         store.beforeRead = inside::incrementAndGet;
         assertThat(overlaps).hasValue(0);
-        assertThat(close(runner)).isTrue();
+        close(runner);
     }
 
     @Test
@@ -198,7 +226,7 @@ class LeaseRunnerTest {
         runner.start();
         await().until(() -> isHeld(runner));
         await().until(() -> store.watched);
-        assertThat(close(runner)).isTrue();
+        close(runner);
         await().until(() -> !store.watched);
     }
 
@@ -207,7 +235,7 @@ class LeaseRunnerTest {
         LeaseRunner runner = runner(LONG);
         runner.start();
         await().until(() -> isHeld(runner));
-        assertThat(close(runner)).isTrue();
+        close(runner);
         AtomicInteger reads = new AtomicInteger();
         store.beforeRead = reads::incrementAndGet;
         runner.wake();

@@ -16,7 +16,11 @@ public final class ManualTime {
 
     /** Creates a lease on this clock. */
     public LeaderLease lease(LeaseSettings settings, LeaseStore store, @Nullable StateStore states) {
-        LeaderLease lease = new LeaderLease(settings, store, states);
+        return drive(new LeaderLease(settings, store, states));
+    }
+
+    /** Puts a lease that has not started on this clock. */
+    public LeaderLease drive(LeaderLease lease) {
         lease.runOn(threads);
         return lease;
     }

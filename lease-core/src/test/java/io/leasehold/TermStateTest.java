@@ -38,15 +38,19 @@ class TermStateTest {
     private final LeaseCounters counters = new LeaseCounters();
     private final List<StateFenceException> fences = new CopyOnWriteArrayList<>();
     private final RecordedSession session = new RecordedSession();
-    private final Lease lease = new Lease(
-            LeaseSettings.builder("orders").ttl(TTL).build(),
-            "host-1",
-            5,
-            clock.now(),
-            clock,
-            () -> {},
-            of -> TermStates.of(of, session, counters, pool, fences::add));
+    private final Lease lease = term(TTL);
     private final LeaderState state = lease.state();
+
+    private Lease term(Duration ttl) {
+        return new Lease(
+                LeaseSettings.builder("orders").ttl(ttl).build(),
+                "host-1",
+                5,
+                clock.now(),
+                clock,
+                () -> {},
+                of -> TermStates.of(of, session, counters, pool, fences::add));
+    }
 
     @AfterEach
     void stop() {
@@ -316,14 +320,7 @@ class TermStateTest {
     void aCommitThatWakesUpAfterItsTermStillMeetsTheFence() throws Exception {
         LeaseSettings patient =
                 LeaseSettings.builder("orders").ttl(Duration.ofMinutes(10)).build();
-        Lease frozen = new Lease(
-                patient,
-                "host-1",
-                5,
-                clock.now(),
-                clock,
-                () -> {},
-                of -> TermStates.of(of, session, counters, pool, fences::add));
+        Lease frozen = term(patient.ttl());
         clock.advance(patient.ttl().minus(patient.margin()).minusMillis(20));
         try (Gate gate = new Gate()) {
             session.beforeWrite = () -> {
@@ -342,6 +339,9 @@ class TermStateTest {
 
     @Test
     void aCommitStillQueuedWhenTheTermEndsIsNotWritten() throws Exception {
+        // A commit that is under way at the end of its term is awaited for one renew interval.
+        Lease lease = term(Duration.ofHours(1));
+        LeaderState state = lease.state();
         try (Gate gate = new Gate()) {
             session.beforeWrite = gate::pass;
             FutureTask<Void> first = begin(() -> state.commit("a", "1"));

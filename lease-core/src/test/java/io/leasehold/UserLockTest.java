@@ -10,7 +10,7 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Timeout;
 // The lock is held while the lease does things, and freed at the end of each test.
 @SuppressWarnings("LockNotBeforeTry")
 class UserLockTest {
-    private static final Duration TTL = Duration.ofSeconds(4);
-    private static final Duration AT_ONCE = TTL.dividedBy(4);
+    private static final Duration TTL = Duration.ofMillis(600);
 
+    private final ManualTime time = new ManualTime();
     private final ReentrantLock lock = new ReentrantLock();
     private final LeaseStore store = MemoryStores.lease();
     private final CallRecorder recorder = new CallRecorder();
     private final LeaderLease lease =
-            new LeaderLease(LeaseSettings.builder("orders").ttl(TTL).build(), store, MemoryStores.state());
+            time.lease(LeaseSettings.builder("orders").ttl(TTL).build(), store, MemoryStores.state());
 
     private void lead() {
         lease.addListener(recorder);
@@ -55,18 +55,13 @@ class UserLockTest {
         return record.sequence();
     }
 
-    private static void atOnce(Runnable call) {
-        long beganNs = System.nanoTime();
-        call.run();
-        assertThat(Duration.ofNanos(System.nanoTime() - beganNs)).isLessThan(AT_ONCE);
-    }
-
+    /** The lock is held and the clock stands still, so a call that waited for a listener or the deadline would hang. */
     private void everythingAnswersAtOnce() {
-        atOnce(lease::isHeld);
-        atOnce(lease::status);
-        atOnce(lease::current);
-        atOnce(() -> lease.state().commit("orders", "17"));
-        atOnce(lease::stepDown);
+        assertThat(lease.isHeld()).isTrue();
+        assertThat(lease.status().epoch()).isOne();
+        assertThat(lease.current()).isPresent();
+        lease.state().commit("orders", "17");
+        lease.stepDown();
     }
 
     @Test
@@ -74,12 +69,16 @@ class UserLockTest {
         recorder.onAcquired = this::takeTheLock;
         lock.lock();
         lead();
-        long before = sequence();
-        await().until(() -> sequence() > before + 1);
+        for (int i = 0; i < 2; i++) {
+            long before = sequence();
+            time.advance(lease.settings().renewInterval());
+            await().until(() -> sequence() > before);
+        }
         assertThat(lease.isHeld()).isTrue();
         everythingAnswersAtOnce();
         assertThat(lease.status().phase()).isEqualTo(Phase.DRAINING);
-        await().until(() -> !lease.isHeld());
+        time.advance(TTL);
+        assertThat(lease.isHeld()).isFalse();
         assertThat(recorder.calls).containsExactly("acquired 1");
         lock.unlock();
         await().until(() -> recorder.calls.contains("surrendered 1 STEPPED_DOWN"));
@@ -93,7 +92,8 @@ class UserLockTest {
         everythingAnswersAtOnce();
         await().until(() -> recorder.calls.contains("surrendered 1 STEPPED_DOWN"));
         everythingAnswersAtOnce();
-        await().until(() -> !lease.isHeld());
+        time.advance(TTL);
+        assertThat(lease.isHeld()).isFalse();
         assertThat(lease.status().phase()).isNotEqualTo(Phase.HOLDING);
         assertThat(store.read().record()).isNotNull().matches(record -> !record.released(), "is not released");
         lock.unlock();
@@ -105,14 +105,16 @@ class UserLockTest {
         recorder.onSurrendered = this::takeTheLock;
         lead();
         lock.lock();
-        long beganNs = System.nanoTime();
+        CompletableFuture<Void> expiry = CompletableFuture.runAsync(() -> {
+            await().until(lock::hasQueuedThreads);
+            time.advance(TTL);
+        });
         lease.close();
-        Duration took = Duration.ofNanos(System.nanoTime() - beganNs);
-        assertThat(took).isLessThan(TTL.multipliedBy(4));
+        expiry.join();
         assertThat(lease.isHeld()).isFalse();
         assertThat(store.read().record()).isNotNull().matches(record -> !record.released(), "is not released");
         lock.unlock();
-        await().atMost(30, TimeUnit.SECONDS).until(() -> lease.status().phase() == Phase.CLOSED);
+        await().until(() -> lease.status().phase() == Phase.CLOSED);
         assertThat(recorder.calls).containsExactly("acquired 1", "surrendered 1 CLOSED");
     }
 }

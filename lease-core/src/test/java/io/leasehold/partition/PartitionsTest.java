@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.ManualTime;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.Workers;
 import io.leasehold.memory.MemoryStores;
@@ -45,7 +46,7 @@ class PartitionsTest {
 
         /** It may be slow, but never so slow that its lease runs out. */
         Instance() {
-            this(Duration.ofSeconds(30));
+            this(Duration.ofHours(1));
         }
 
         Instance(Duration ttl) {
@@ -163,17 +164,18 @@ class PartitionsTest {
     void anActionThatHangsKeepsNoOtherPartitionIdle() {
         Instance instance = new Instance(SHORT);
         List<LeaderLease> leases = new CopyOnWriteArrayList<>();
-        instance.partitions.prepareLeases(leases::add);
+        ManualTime time = new ManualTime();
+        instance.partitions.prepareLeases(lease -> leases.add(time.drive(lease)));
         instance.start().awaitHeld(COUNT);
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         CompletableFuture<Void> action = CompletableFuture.runAsync(
                 () -> instance.partitions.forEach(partition -> answer.join()), Workers.SHARED);
         await().until(() -> answer.getNumberOfDependents() > 0);
         leases.get(0).stepDown();
-        await().atMost(LONG).until(() -> instance.partitions.held().size() == COUNT - 1);
+        time.advanceUntil(SHORT.dividedBy(50), () -> instance.partitions.held().size() == COUNT - 1);
         answer.complete(true);
         action.join();
-        instance.awaitHeld(COUNT);
+        time.advanceUntil(SHORT.dividedBy(50), () -> instance.partitions.held().size() == COUNT);
     }
 
     @Test

@@ -20,37 +20,27 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 
-/** What the actuator says over HTTP, with all of Spring Boot's own auto-configurations. */
+/** What the actuator says over HTTP, with Spring Boot's own auto-configurations. */
 class ActuatorTest {
     private static final String LEADER = "management.health.leader.enabled=true";
 
     private final LeaseStore store = MemoryStores.lease();
-
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
-    @AfterEach
-    void reset() {
-        Awaitility.reset();
-    }
 
     @Test
     void theLeaderGroupIsUpOnTheHolderAloneAndAStandbyStaysHealthy() throws Exception {
@@ -132,8 +122,8 @@ class ActuatorTest {
                 LEADER,
                 "management.endpoint.health.show-details=never",
                 "lease.file.path=" + directory,
-                "lease.leases.orders.ttl=20s",
-                "lease.leases.invoices.ttl=20s")) {
+                "lease.leases.orders.ttl=1h",
+                "lease.leases.invoices.ttl=1h")) {
             BeanFactoryAnnotationUtils.qualifiedBeanOfType(
                             application.context.getBeanFactory(), LeaderLease.class, "invoices")
                     .rest(Duration.ofHours(1));
@@ -187,6 +177,14 @@ class ActuatorTest {
 
     /** An application with a web server. */
     static final class Application implements AutoCloseable {
+        /** These would take most of the time of each start. */
+        private static final String UNUSED =
+                ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+                        .filter(name -> name.matches(
+                                "org.springframework.boot.(amqp|artemis|data|devtools|hibernate|integration"
+                                        + "|jdbc|jms|jooq|jpa|kafka|pulsar|rabbitmq)\\..*"))
+                        .collect(Collectors.joining(","));
+
         private final HttpClient client = HttpClient.newHttpClient();
         private final ConfigurableApplicationContext context;
         private final List<AutoCloseable> alsoClosed = new ArrayList<>();
@@ -195,10 +193,11 @@ class ActuatorTest {
             context = new SpringApplicationBuilder(Configured.class)
                     .properties(
                             "lease.name=orders",
+                            "lease.ttl=1h",
+                            "lease.renew-interval=5s",
                             "server.port=0",
                             "spring.main.banner-mode=off",
-                            "spring.autoconfigure.exclude=org.springframework.boot.devtools.autoconfigure"
-                                    + ".LocalDevToolsAutoConfiguration",
+                            "spring.autoconfigure.exclude=" + UNUSED,
                             // Only the lease and the probes: there are no brokers here.
                             "management.health.defaults.enabled=false",
                             "management.health.lease.enabled=true",

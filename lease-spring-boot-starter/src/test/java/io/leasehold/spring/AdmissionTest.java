@@ -48,7 +48,7 @@ class AdmissionTest {
     void whatAMessageCallsIsPartOfItsWork() {
         CountDownLatch stopped = new CountDownLatch(1);
         LeaderLease draining = new LeaderLease(
-                LeaseSettings.builder("orders").ttl(Duration.ofMinutes(2)).build(), MemoryStores.lease(), null);
+                LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build(), MemoryStores.lease(), null);
         draining.addListener(new LeaseListener() {
             @Override
             public void onAcquired(Lease begun) {}

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.NotHolderException;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
@@ -17,10 +19,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -45,20 +45,15 @@ import org.springframework.messaging.support.GenericMessage;
 
 @ExtendWith(OutputCaptureExtension.class)
 class IntegrationEndpointsTest {
+    private final TestClock clock = TestClock.running();
     private final LeaseStore store = MemoryStores.lease();
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final LeaderLease other = new LeaderLease(LeaderLifecycleTest.SETTINGS, store, null);
     private volatile Consumer<String> work = text -> {};
 
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
     @AfterEach
     void closeOther() {
         other.close();
-        Awaitility.reset();
     }
 
     @Test
@@ -98,10 +93,15 @@ class IntegrationEndpointsTest {
 
     @Test
     void eventsComeInPairsAndEndpointsStartAndStopOnceInEachTerm() {
-        try (Replica replica = start("orders", Replica::shortTerms)) {
+        try (Replica replica = start("orders", clock::applyTo)) {
             Feed feed = feed(replica);
             Events events = replica.context().getBean(Events.class);
             for (int term = 1; term <= 5; term++) {
+                if (term > 1) {
+                    // An instance that stepped down lets others go first for a ttl.
+                    await().until(() -> replica.lease().status().phase() == Phase.STANDBY);
+                    clock.advance(replica.lease().settings().ttl());
+                }
                 int granted = 2 * term - 1;
                 await().until(() -> events.published.size() == granted);
                 assertThat(feed.isRunning()).isTrue();
@@ -290,14 +290,18 @@ class IntegrationEndpointsTest {
     @Test
     void aListenerOfTheRevocationThatHangsIsReportedAndLeavesTheLeaseToRunOut() {
         CountDownLatch proceed = new CountDownLatch(1);
-        try (Replica replica = start("orders", Replica::shortTerms)) {
+        clock.drive(other);
+        try (Replica replica = start("orders", context -> {
+            Replica.shortDrain(context);
+            clock.applyTo(context);
+        })) {
             replica.context().getBean(Events.class).onRevoked = () -> join(proceed);
             await().until(feed(replica)::isRunning);
             other.start();
             replica.lease().stepDown();
             await().until(() -> replica.listeners().stage() == Stage.STOP_NOT_CONFIRMED);
             assertThat(other.isHeld()).isFalse();
-            await().until(other::isHeld);
+            clock.advanceUntil(other::isHeld);
             proceed.countDown();
             await().until(() -> replica.listeners().stage() == Stage.HELD_BACK);
         }

@@ -7,6 +7,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
@@ -23,10 +24,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -44,24 +43,19 @@ import org.springframework.jms.listener.DefaultMessageListenerContainer;
 @ExtendWith(OutputCaptureExtension.class)
 class LeaderLifecycleTest {
     static final LeaseSettings SETTINGS = LeaseSettings.builder("orders")
-            .ttl(Duration.ofSeconds(60))
+            .ttl(Duration.ofHours(1))
             .renewInterval(Duration.ofMillis(150))
             .drainTimeout(Duration.ofMillis(700))
             .build();
 
+    private final TestClock clock = TestClock.running();
     private final LeaseStore store = MemoryStores.lease();
     private final FakeContainer container = new FakeContainer("container");
     private final LeaderLease other = new LeaderLease(SETTINGS, store, null);
 
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
     @AfterEach
     void closeOther() {
         other.close();
-        Awaitility.reset();
     }
 
     @Test
@@ -140,10 +134,8 @@ class LeaderLifecycleTest {
     void theContextsOwnStopOfAContainerDoesNotReleaseTheLeaseBeforeItsWorkHasEnded() {
         List<Runnable> stopped = new CopyOnWriteArrayList<>();
         container.onStop(stopped::add);
-        Replica replica = Replica.start(
-                store,
-                context -> TestPropertyValues.of("lease.drain-timeout=20s").applyTo(context),
-                container);
+        Replica replica = Replica.start(store, container);
+
         await().until(() -> replica.listeners().stage() == Stage.STARTED);
 
         CompletableFuture<Void> closed = CompletableFuture.runAsync(replica::close);
@@ -160,16 +152,23 @@ class LeaderLifecycleTest {
     void aStopThatIsNotConfirmedLeavesTheLeaseToRunOut(CapturedOutput output) {
         CompletableFuture<Runnable> stopped = new CompletableFuture<>();
         container.onStop(stopped::complete);
-        try (Replica replica = Replica.start(store, Replica::shortTerms, container)) {
+        clock.drive(other);
+        try (Replica replica = Replica.start(
+                store,
+                context -> {
+                    Replica.shortDrain(context);
+                    clock.applyTo(context);
+                },
+                container)) {
             await().until(container::isRunning);
             other.start();
 
             replica.lease().stepDown();
             await().until(() -> replica.listeners().stage() == Stage.STOP_NOT_CONFIRMED);
             assertThat(other.isHeld()).isFalse();
-            await().until(other::isHeld);
+            clock.advanceUntil(other::isHeld);
             assertThat(replica.lease().isHeld()).isFalse();
-            assertThat(output.getAll().split("work didn't stop in time", -1)).hasSize(2);
+            await().untilAsserted(() -> assertThat(output).containsOnlyOnce("work didn't stop in time"));
 
             stopped.join().run();
             await().until(() -> replica.listeners().stage() == Stage.HELD_BACK);
@@ -189,7 +188,7 @@ class LeaderLifecycleTest {
             assertThat(container.calls()).containsExactly("start");
 
             hang.countDown();
-            await().until(() -> !container.isRunning());
+            await().until(() -> container.calls().contains("stopped"));
             assertThat(container.calls()).startsWith("start", "stop", "stopped");
         }
     }
@@ -283,7 +282,7 @@ class LeaderLifecycleTest {
 
     @Test
     void aContextThatStartsAgainWaitsForTheElection() {
-        try (Replica replica = Replica.start(store, container)) {
+        try (Replica replica = Replica.start(store, Replica::awaitingTheElection, container)) {
             for (int i = 0; i < 5; i++) {
                 replica.context().stop();
                 replica.context().start();
@@ -331,17 +330,20 @@ class LeaderLifecycleTest {
         CountDownLatch hang = new CountDownLatch(1);
         try (Replica replica = Replica.start(
                 store,
-                context -> context.addApplicationListener(event -> {
-                    if (event instanceof PayloadApplicationEvent<?> payload
-                            && payload.getPayload() instanceof LeadershipLost) {
-                        awaitQuietly(hang);
-                    }
-                }),
+                context -> {
+                    Replica.shortDrain(context);
+                    context.addApplicationListener(event -> {
+                        if (event instanceof PayloadApplicationEvent<?> payload
+                                && payload.getPayload() instanceof LeadershipLost) {
+                            awaitQuietly(hang);
+                        }
+                    });
+                },
                 container)) {
             await().until(container::isRunning);
             replica.lease().stepDown();
             await().until(() -> replica.listeners().stage() == Stage.STOP_NOT_CONFIRMED);
-            assertThat(output).containsOnlyOnce("work didn't stop in time");
+            await().untilAsserted(() -> assertThat(output).containsOnlyOnce("work didn't stop in time"));
 
             hang.countDown();
             await().until(() -> replica.listeners().stage() == Stage.HELD_BACK);

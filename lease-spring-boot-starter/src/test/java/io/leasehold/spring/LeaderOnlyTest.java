@@ -12,20 +12,20 @@ import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import jakarta.annotation.PostConstruct;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -39,15 +39,9 @@ class LeaderOnlyTest {
     private final LeaseStore store = MemoryStores.lease();
     private final LeaderLease other = new LeaderLease(LeaderLifecycleTest.SETTINGS, store, null);
 
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
     @AfterEach
     void closeOther() {
         other.close();
-        Awaitility.reset();
     }
 
     private ApplicationContextRunner runner() {
@@ -94,13 +88,13 @@ class LeaderOnlyTest {
     @Test
     void theLeaseIsNotReleasedBeforeACallReturns() {
         CountDownLatch proceed = new CountDownLatch(1);
-        runner().withPropertyValues("lease.drain-timeout=20s")
+        runner().withPropertyValues("lease.drain-timeout=10m")
                 .withBean(Work.class)
                 .withUserConfiguration(Asynchronous.class)
                 .run(leader -> {
                     LeaderLease lease = leader.getBean(LeaderLease.class);
                     Work work = leader.getBean(Work.class);
-                    await().until(lease::isHeld);
+                    awaitAdmission(leader);
                     work.runAsynchronously(proceed);
                     await().until(() -> work.calls() == 1);
                     other.start();
@@ -120,12 +114,12 @@ class LeaderOnlyTest {
 
     @Test
     void whatACallCallsIsNotSkippedWhileTheLeaseIsHeld() {
-        runner().withPropertyValues("lease.drain-timeout=20s")
+        runner().withPropertyValues("lease.drain-timeout=10m")
                 .withBean(Work.class)
                 .run(leader -> {
                     LeaderLease lease = leader.getBean(LeaderLease.class);
                     Work work = leader.getBean(Work.class);
-                    await().until(lease::isHeld);
+                    awaitAdmission(leader);
                     work.give(() -> {
                         lease.stepDown();
                         await().until(() -> listeners(leader).stage() == Stage.STOPPING);
@@ -140,7 +134,7 @@ class LeaderOnlyTest {
     void aCallMayStepDown() {
         runner().withBean(Work.class).run(leader -> {
             LeaderLease lease = leader.getBean(LeaderLease.class);
-            await().until(lease::isHeld);
+            awaitAdmission(leader);
             other.start();
             leader.getBean(Work.class).give(lease::stepDown);
             await().until(other::isHeld);
@@ -152,7 +146,7 @@ class LeaderOnlyTest {
         severalLeases().withBean(OrdersWork.class).run(context -> {
             LeaderLease orders = context.getBean("leasehold.orders.leaderLease", LeaderLease.class);
             OrdersWork work = context.getBean(OrdersWork.class);
-            await().until(orders::isHeld);
+            awaitAdmission(context);
             work.run();
             assertThat(work.calls()).isEqualTo(1);
 
@@ -173,8 +167,7 @@ class LeaderOnlyTest {
                 .withBean(InvoicesPoller.class)
                 .run(context -> {
                     LeaderLease orders = context.getBean("leasehold.orders.leaderLease", LeaderLease.class);
-                    LeaderLease invoices = context.getBean("leasehold.invoices.leaderLease", LeaderLease.class);
-                    await().until(() -> orders.isHeld() && invoices.isHeld());
+                    awaitAdmission(context);
                     orders.stepDown();
                     await().until(() -> !orders.isHeld());
                     for (InheritedWork work :
@@ -224,13 +217,17 @@ class LeaderOnlyTest {
     }
 
     @Test
-    void aMethodThatRunsOnceAfterTheStartIsRefused() {
-        assertRefused(OnceAfterTheStart.class, "scheduled to run once");
+    @ExtendWith(OutputCaptureExtension.class)
+    void aMethodThatRunsOnceAfterTheStartIsWarnedOf(CapturedOutput output) {
+        runner().withBean(OnceAfterTheStart.class)
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(output).contains("OnceAfterTheStart.run is scheduled to run once");
     }
 
     @Test
     void whatTheLeaderDoesWhenTheApplicationStartsIsNotSkipped() {
         runner().withUserConfiguration(Scheduling.class)
+                .withInitializer(Replica::awaitingTheElection)
                 .withBean(DailyWork.class)
                 .withBean(Work.class)
                 .run(leader -> {
@@ -259,11 +256,19 @@ class LeaderOnlyTest {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
                 .withPropertyValues(
-                        "lease.file.path=" + directory, "lease.leases.orders.ttl=20s", "lease.leases.invoices.ttl=20s");
+                        "lease.file.path=" + directory, "lease.leases.orders.ttl=1h", "lease.leases.invoices.ttl=1h");
     }
 
     private static ListenersStatus listeners(AssertableApplicationContext context) {
         return context.getBean(LeaderLifecycle.class).listeners();
+    }
+
+    /** A lease is held a moment before its calls are admitted. */
+    private static void awaitAdmission(AssertableApplicationContext context) {
+        for (LeaderLifecycle lifecycle :
+                context.getBeansOfType(LeaderLifecycle.class).values()) {
+            await().until(() -> lifecycle.listeners().stage() == Stage.STARTED);
+        }
     }
 
     private void leadElsewhere() {

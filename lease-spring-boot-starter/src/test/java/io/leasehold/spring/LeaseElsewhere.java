@@ -12,7 +12,7 @@ import java.time.Duration;
 final class LeaseElsewhere {
     /** Longer than any machine that is busy with tests stands still. */
     private static final LeaseSettings SETTINGS =
-            LeaseSettings.builder("orders").ttl(Duration.ofMinutes(2)).build();
+            LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build();
 
     private LeaseElsewhere() {}
 

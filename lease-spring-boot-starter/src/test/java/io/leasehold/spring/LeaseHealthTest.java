@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.TestClock;
 import io.leasehold.file.FileStores;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
@@ -18,15 +19,11 @@ import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.health.contributor.Health;
@@ -35,19 +32,10 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.util.TestPropertyValues;
 
 class LeaseHealthTest {
+    private final TestClock clock = TestClock.running();
     private final LeaseStore shared = MemoryStores.lease();
     private final UnreliableStore store = new UnreliableStore(shared);
     private final FakeContainer container = new FakeContainer("container");
-
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
-    @AfterEach
-    void reset() {
-        Awaitility.reset();
-    }
 
     @Test
     void aHolderIsUp() {
@@ -87,8 +75,7 @@ class LeaseHealthTest {
     void aStandbyIsUp() {
         try (Replica holder = leading(store);
                 Replica standby = Replica.start(new UnreliableStore(shared), container)) {
-            await().until(() ->
-                    Long.valueOf(1).equals(health(standby).getDetails().get("epoch")));
+            await().until(() -> standby.lease().status().currentHolder() != null);
             assertThat(health(standby).getStatus()).isEqualTo(Status.UP);
             assertThat(health(standby).getDetails())
                     .containsOnlyKeys("name", "role", "epoch", "holder", "currentHolder", "listeners")
@@ -115,11 +102,12 @@ class LeaseHealthTest {
 
     @Test
     void aHolderThatCannotConfirmIsUpUntilItsDrainPoint() {
-        try (Replica holder = Replica.start(store, Replica::shortTerms, container)) {
+        try (Replica holder = Replica.start(store, clock::applyTo, container)) {
             awaitStarted(holder);
             store.failing = true;
             await().until(() -> Boolean.FALSE.equals(health(holder).getDetails().get("confirmed")));
-            await().until(() -> health(holder).getStatus().equals(Status.UNKNOWN));
+            assertThat(health(holder).getStatus()).isEqualTo(Status.UP);
+            clock.advanceUntil(() -> health(holder).getStatus().equals(Status.UNKNOWN));
             await().until(() -> !container.isRunning());
             await().until(() -> holder.events().published().size() == 2);
         }
@@ -142,7 +130,10 @@ class LeaseHealthTest {
         container.onStart(() -> {
             throw new IllegalStateException("the queue is missing");
         });
-        try (Replica holder = Replica.start(store, container)) {
+        try (Replica holder = Replica.start(
+                store,
+                context -> TestPropertyValues.of("lease.start-attempts=1000").applyTo(context),
+                container)) {
             await().until(() -> health(holder).getStatus().equals(Status.DOWN));
             assertThat(health(holder).getDetails())
                     .extractingByKey("reason")
@@ -155,7 +146,7 @@ class LeaseHealthTest {
     void aStopThatIsNotConfirmedIsDown() {
         CompletableFuture<Runnable> stopped = new CompletableFuture<>();
         container.onStop(stopped::complete);
-        try (Replica holder = Replica.start(store, container)) {
+        try (Replica holder = Replica.start(store, Replica::shortDrain, container)) {
             awaitStarted(holder);
             holder.lease().stepDown();
             await().until(() -> health(holder).getStatus().equals(Status.DOWN));
@@ -185,7 +176,7 @@ class LeaseHealthTest {
                 store,
                 context -> {
                     // The lease must not look at its state by itself meanwhile.
-                    TestPropertyValues.of("lease.renew-interval=10s").applyTo(context);
+                    TestPropertyValues.of("lease.renew-interval=10m").applyTo(context);
                     context.registerBean(StateStore.class, () -> state);
                 },
                 container)) {

@@ -22,9 +22,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Message;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.pulsar.core.PulsarConsumerFactory;
 import org.springframework.pulsar.listener.AbstractPulsarMessageListenerContainer;
@@ -44,15 +42,9 @@ class PulsarContainerTest {
     private final Acknowledgement acknowledgement = mock(Acknowledgement.class);
     private final List<String> handled = new CopyOnWriteArrayList<>();
 
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
     @AfterEach
     void closeOther() {
         other.close();
-        Awaitility.reset();
     }
 
     @Test

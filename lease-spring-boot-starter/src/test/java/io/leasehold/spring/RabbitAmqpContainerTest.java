@@ -18,14 +18,12 @@ import com.rabbitmq.client.amqp.Message;
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseStore;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,7 +46,6 @@ class RabbitAmqpContainerTest {
 
     @BeforeEach
     void connect() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
         ConsumerBuilder builder = mock(ConsumerBuilder.class, RETURNS_SELF);
         when(connection.consumerBuilder()).thenReturn(builder);
         doAnswer(call -> {
@@ -65,7 +62,6 @@ class RabbitAmqpContainerTest {
     @AfterEach
     void closeOther() {
         other.close();
-        Awaitility.reset();
     }
 
     @Test

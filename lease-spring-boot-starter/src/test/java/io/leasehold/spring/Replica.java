@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.store.LeaseStore;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.annotation.Configurations;
@@ -26,12 +28,25 @@ record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events
 
     /** The ttl is long, so that a slow machine ends no term. */
     static final String[] PROPERTIES = {
-        "lease.name=orders", "lease.ttl=60s", "lease.renew-interval=150ms", "lease.drain-timeout=700ms",
+        "lease.name=orders", "lease.ttl=1h", "lease.renew-interval=150ms", "lease.drain-timeout=25s",
     };
 
-    /** For a test that waits for a term to run out. */
-    static void shortTerms(GenericApplicationContext context) {
-        TestPropertyValues.of("lease.ttl=4s").applyTo(context);
+    /** For a test that waits for the drain timeout. */
+    static void shortDrain(ConfigurableApplicationContext context) {
+        TestPropertyValues.of("lease.drain-timeout=300ms").applyTo(context);
+    }
+
+    /** Lets the context's start wait for the first election, however slow the machine is. */
+    static void awaitingTheElection(ConfigurableApplicationContext context) {
+        context.getBeanFactory().addBeanPostProcessor(new BeanPostProcessor() {
+            @Override
+            public Object postProcessBeforeInitialization(Object bean, String name) {
+                if (bean instanceof LeaseFollowers followers) {
+                    followers.setElectionTimeout(Duration.ofMinutes(1));
+                }
+                return bean;
+            }
+        });
     }
 
     static Replica start(LeaseStore store, FakeContainer... containers) {

@@ -8,11 +8,8 @@ import io.leasehold.SurrenderReason;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -29,17 +26,11 @@ class StartRetryTest {
 
     @BeforeEach
     void breakStarts() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
         broken.onStart(() -> {
             if (failuresLeft.getAndDecrement() > 0) {
                 throw new IllegalStateException("no such topic");
             }
         });
-    }
-
-    @AfterEach
-    void resetTimeout() {
-        Awaitility.reset();
     }
 
     @Test

@@ -9,11 +9,7 @@ import io.leasehold.spring.Poller;
 import io.leasehold.state.LeaderState;
 import java.net.URL;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,16 +33,6 @@ class EnvironmentsTest {
 
     @TempDir
     Path directory;
-
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
-    @AfterEach
-    void resetTimeout() {
-        Awaitility.reset();
-    }
 
     @ParameterizedTest
     @ValueSource(strings = {"true", "false"})

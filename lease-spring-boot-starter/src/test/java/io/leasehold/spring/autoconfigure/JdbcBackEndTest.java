@@ -253,7 +253,8 @@ class JdbcBackEndTest {
                         "spring.datasource.username=sa",
                         "spring.datasource.hikari.connection-timeout=300",
                         "spring.datasource.hikari.initialization-fail-timeout=-1",
-                        "lease.ttl=2s")
+                        "lease.ttl=1h",
+                        "lease.renew-interval=1s")
                 .run(context -> {
                     HealthIndicator health = context.getBean("leaseHealthIndicator", HealthIndicator.class);
                     await().until(() -> Status.DOWN.equals(
@@ -265,7 +266,7 @@ class JdbcBackEndTest {
                     await().until(() ->
                             String.valueOf(lease.status().lastFailure()).contains("There is no table"));
                     createTables(jdbc);
-                    await().atMost(Duration.ofSeconds(15)).until(lease::isHeld);
+                    await().until(lease::isHeld);
                     await().until(() -> Status.UP.equals(
                             Objects.requireNonNull(health.health()).getStatus()));
                 });

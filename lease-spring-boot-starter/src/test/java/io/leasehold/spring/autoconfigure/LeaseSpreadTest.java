@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.TestClock;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.StarterAutoConfigurations;
@@ -25,7 +26,8 @@ class LeaseSpreadTest {
             .withPropertyValues(
                     "spring.application.name=shop",
                     "lease.spread=true",
-                    "lease.ttl=5s",
+                    "lease.ttl=1h",
+                    "lease.renew-interval=500ms",
                     "lease.leases.orders.startAttempts=1",
                     "lease.leases.invoices.startAttempts=1",
                     "lease.leases.returns.startAttempts=1",
@@ -63,11 +65,13 @@ class LeaseSpreadTest {
     @Test
     void theInstancesOfASingleLeaseKnowWhoIsReadyAndItsHandOverIsNoSlower() {
         ApplicationContextRunner single = new ApplicationContextRunner()
+                .withInitializer(TestClock.stopped()::applyTo)
                 .withConfiguration(StarterAutoConfigurations.all())
                 .withPropertyValues(
                         "spring.application.name=shop",
                         "lease.spread=true",
-                        "lease.ttl=60s",
+                        "lease.ttl=1h",
+                        "lease.renew-interval=500ms",
                         "lease.file.path=" + directory.resolve("lease"));
         single.run(first -> {
             LeaderLease leader = first.getBean(LeaderLease.class);
@@ -79,9 +83,9 @@ class LeaseSpreadTest {
                 await().atMost(LONG)
                         .until(() -> "ready".equals(instances.of("shop").get(holder)));
 
-                // Whoever lets others go first waits for a renew interval, which is ten seconds here.
+                // The clock stands still, so a standby that let others go first would never claim.
                 leader.stepDown();
-                await().atMost(Duration.ofSeconds(8)).until(standby::isHeld);
+                await().until(standby::isHeld);
 
                 leader.rest(LONG);
                 String former = leader.status().holder();

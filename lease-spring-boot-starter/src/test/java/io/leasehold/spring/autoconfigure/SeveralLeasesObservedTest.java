@@ -11,7 +11,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.InstanceOfAssertFactories;
@@ -43,8 +42,8 @@ class SeveralLeasesObservedTest {
                 .withBean(MeterRegistry.class, () -> prometheus)
                 .withPropertyValues(
                         "lease.file.path=" + directory,
-                        "lease.leases.orders.ttl=30s",
-                        "lease.leases.invoices.ttl=30s",
+                        "lease.leases.orders.ttl=1h",
+                        "lease.leases.invoices.ttl=1h",
                         "management.health.leader.enabled=true");
     }
 
@@ -64,8 +63,7 @@ class SeveralLeasesObservedTest {
         runner().run(context -> {
             assertThat(context).hasNotFailed();
             for (String name : List.of("orders", "invoices")) {
-                await().atMost(Duration.ofSeconds(30))
-                        .until(
+                await().until(
                                 () -> prometheus
                                         .find("lease.start")
                                         .tags("name", name, "outcome", "started")

@@ -26,9 +26,6 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
@@ -43,25 +40,15 @@ class SeveralLeasesTest {
     @TempDir
     Path directory;
 
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
-    @AfterEach
-    void resetTimeout() {
-        Awaitility.reset();
-    }
-
     private ApplicationContextRunner runner() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-                .withPropertyValues("lease.file.path=" + directory, "lease.ttl=20s", "lease.renew-interval=2s");
+                .withPropertyValues("lease.file.path=" + directory, "lease.ttl=1h", "lease.renew-interval=2s");
     }
 
     @Test
     void eachLeaseHasItsOwnDirectoryStateAndHolder() {
-        runner().withPropertyValues("lease.leases.orders.ttl=30s", "lease.leases.invoices.ttl=30s")
+        runner().withPropertyValues("lease.leases.orders.ttl=1h", "lease.leases.invoices.ttl=1h")
                 .run(context -> {
                     await().until(lease(context, "orders")::isHeld);
                     await().until(lease(context, "invoices")::isHeld);
@@ -82,7 +69,7 @@ class SeveralLeasesTest {
         List<LeaderLease> leases = new ArrayList<>();
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-                .withPropertyValues("lease.leases.orders.ttl=30s", "lease.leases.invoices.ttl=30s")
+                .withPropertyValues("lease.leases.orders.ttl=1h", "lease.leases.invoices.ttl=1h")
                 .withBean(LeaseStores.class, () -> new ClosingStores(closed, leases))
                 .run(context -> {
                     leases.add(lease(context, "orders"));
@@ -155,7 +142,7 @@ class SeveralLeasesTest {
                     LeaseSettings orders = lease(context, "orders").settings();
                     assertThat(orders.name()).isEqualTo("orders");
                     assertThat(orders.holderPrefix()).isEqualTo("replica-a");
-                    assertThat(orders.ttl()).isEqualTo(Duration.ofSeconds(20));
+                    assertThat(orders.ttl()).isEqualTo(Duration.ofHours(1));
                     assertThat(orders.renewInterval()).isEqualTo(Duration.ofSeconds(1));
                     LeaseSettings invoices = lease(context, "invoices").settings();
                     assertThat(invoices.holderPrefix()).isEqualTo("other");
@@ -168,7 +155,7 @@ class SeveralLeasesTest {
 
     @Test
     void eachLeaseIsInjectedByItsName() {
-        runner().withPropertyValues("lease.leases.orders.ttl=30s", "lease.leases.invoices.ttl=30s")
+        runner().withPropertyValues("lease.leases.orders.ttl=1h", "lease.leases.invoices.ttl=1h")
                 .withBean(Injected.class)
                 .run(context -> {
                     Injected injected = context.getBean(Injected.class);
@@ -181,7 +168,7 @@ class SeveralLeasesTest {
 
     @Test
     void aSingleNamedLeaseNeedsNoQualifier() {
-        runner().withPropertyValues("lease.leases.orders.ttl=30s").run(context -> {
+        runner().withPropertyValues("lease.leases.orders.ttl=1h").run(context -> {
             await().until(context.getBean(LeaderLease.class)::isHeld);
             context.getBean(LeaderState.class).commit("a", "1");
         });
@@ -194,7 +181,7 @@ class SeveralLeasesTest {
         runner().withPropertyValues(
                         "lease.leases.orders.listeners=first",
                         "lease.leases.invoices.listeners=second",
-                        "lease.leases.reports.ttl=30s")
+                        "lease.leases.reports.ttl=1h")
                 .withBean("first", Poller.class, () -> orders)
                 .withBean("second", Poller.class, () -> invoices)
                 .run(context -> {
@@ -222,7 +209,7 @@ class SeveralLeasesTest {
     @Test
     void aNameNeverBecomesAPathUnchecked() {
         Path leases = directory.resolve("leases");
-        runner().withPropertyValues("lease.file.path=" + leases, "lease.leases[../orders].ttl=30s")
+        runner().withPropertyValues("lease.file.path=" + leases, "lease.leases[../orders].ttl=1h")
                 .run(context -> {
                     assertThat(context)
                             .getFailure()
@@ -235,16 +222,16 @@ class SeveralLeasesTest {
 
     @Test
     void aValueThatBreaksARuleIsNamedWhereItWasSaid() {
-        runner().withPropertyValues("lease.leases.orders.ttl=soon")
+        runner().withPropertyValues("lease.ttl=20s", "lease.leases.orders.ttl=soon")
                 .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("soon"));
-        runner().withPropertyValues("lease.leases.orders.renew-interval=19s")
+        runner().withPropertyValues("lease.ttl=20s", "lease.leases.orders.renew-interval=19s")
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("lease.leases.orders.renew-interval, set to '19s'"));
-        runner().withPropertyValues("lease.renew-interval=18s", "lease.leases.orders.start-attempts=2")
+        runner().withPropertyValues("lease.ttl=20s", "lease.renew-interval=18s", "lease.leases.orders.start-attempts=2")
                 .run(context ->
                         assertThat(context).getFailure().hasStackTraceContaining("lease.renew-interval, set to '18s'"));
-        runner().withPropertyValues("lease.leases.orders.start-attempts=0")
+        runner().withPropertyValues("lease.ttl=20s", "lease.leases.orders.start-attempts=0")
                 .run(context -> assertThat(context)
                         .getFailure()
                         .rootCause()
@@ -254,7 +241,7 @@ class SeveralLeasesTest {
     @Test
     void oneLeaseWhoseStoreHangsDoesNotDisturbAnother() {
         CountDownLatch hang = new CountDownLatch(1);
-        runner().withPropertyValues("lease.leases.orders.ttl=30s", "lease.leases.invoices.ttl=30s")
+        runner().withPropertyValues("lease.leases.orders.ttl=1h", "lease.leases.invoices.ttl=1h")
                 .withBean(LeaseStores.class, () -> new HangingStores("orders", hang))
                 .run(context -> {
                     await().until(lease(context, "invoices")::isHeld);
@@ -269,10 +256,10 @@ class SeveralLeasesTest {
     @Test
     void threadsDoNotGrowWithTheNumberOfLeases() {
         String[] leases = IntStream.range(0, 200)
-                .mapToObj(i -> "lease.leases.lease-" + i + ".ttl=60s")
+                .mapToObj(i -> "lease.leases.lease-" + i + ".ttl=1h")
                 .toArray(String[]::new);
         long before = Thread.activeCount();
-        runner().withPropertyValues("lease.renew-interval=10s")
+        runner().withPropertyValues("lease.renew-interval=10m")
                 .withPropertyValues(leases)
                 .withBean(LeaseStores.class, () -> new HangingStores("none", new CountDownLatch(0)))
                 .run(context -> {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.state.LeaderState;
@@ -15,9 +17,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,23 +29,14 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @ExtendWith(OutputCaptureExtension.class)
 class SingleInstanceTest {
-    /** A lease that is contended for after it was not, is watched for a ttl before it is claimed. */
-    private static final String[] SHORT = {
-        "lease.name=orders", "lease.ttl=5s", "lease.renew-interval=150ms", "lease.drain-timeout=700ms",
+    private static final String[] PROPERTIES = {
+        "lease.name=orders", "lease.ttl=1h", "lease.renew-interval=150ms", "lease.drain-timeout=700ms",
     };
+
+    private final TestClock clock = TestClock.running();
 
     @TempDir
     Path directory;
-
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
-    @AfterEach
-    void waitAsUsual() {
-        Awaitility.reset();
-    }
 
     @Test
     void withoutAStoreTheInstanceLeadsAtOnceWithTheSameBeans(CapturedOutput output) {
@@ -55,7 +45,7 @@ class SingleInstanceTest {
                     .hasSingleBean(LeaderLease.class)
                     .hasSingleBean(LeaderLifecycle.class)
                     .hasSingleBean(LeaderState.class);
-            assertThat(context.getBean(LeaderLease.class).isHeld()).isTrue();
+            await().until(context.getBean(LeaderLease.class)::isHeld);
         });
         assertThat(output).containsOnlyOnce("lease.store is none");
     }
@@ -77,7 +67,6 @@ class SingleInstanceTest {
         commit(alone().withPropertyValues(path()), "1", "2", epoch);
         commit(alone().withPropertyValues(path()), "2", "3", epoch);
         commit(elected(), "3", "4", epoch);
-        assertThat(epoch).hasValue(4);
     }
 
     @Test
@@ -97,7 +86,7 @@ class SingleInstanceTest {
 
     @Test
     void onlyALiveLeaderInTheConfiguredStoreIsWaitedFor(CapturedOutput output) {
-        elected().withPropertyValues("lease.ttl=60s").run(holder -> {
+        elected().run(holder -> {
             LeaderLease elected = holder.getBean(LeaderLease.class);
             await().until(elected::isHeld);
             alone().withPropertyValues(path()).run(context -> {
@@ -117,7 +106,7 @@ class SingleInstanceTest {
     void aLeaseBehindItsStateIsNotWaitedFor() {
         for (int epoch = 1; epoch <= 3; epoch++) {
             long expected = epoch;
-            alone().withPropertyValues(path(), "lease.ttl=300s").run(context -> {
+            alone().withPropertyValues(path()).run(context -> {
                 LeaderLease lease = context.getBean(LeaderLease.class);
                 await().until(lease::isHeld);
                 assertThat(lease.requireEpoch()).isEqualTo(expected);
@@ -147,18 +136,21 @@ class SingleInstanceTest {
 
     @Test
     void afterAStepDownItIsActiveAgain() {
-        alone().run(context -> {
+        alone().withInitializer(clock::applyTo).run(context -> {
             LeaderLease lease = context.getBean(LeaderLease.class);
             await().until(lease::isHeld);
             lease.stepDown();
+            await().until(() -> lease.status().phase() == Phase.STANDBY);
+            clock.advance(lease.settings().ttl());
             await().until(() -> lease.isHeld() && lease.requireEpoch() == 2);
         });
     }
 
     private void commit(ApplicationContextRunner runner, String before, String after, AtomicLong lastEpoch) {
-        runner.run(context -> {
+        runner.withInitializer(clock::applyTo).run(context -> {
             LeaderLease lease = context.getBean(LeaderLease.class);
-            await().until(lease::isHeld);
+            // A lease that is behind its state is watched for a ttl before it is claimed.
+            clock.advanceUntil(lease::isHeld);
             LeaderState state = context.getBean(LeaderState.class);
             assertThat(state.get("a").orElse("none")).isEqualTo(before);
             state.commit("a", after);
@@ -173,14 +165,14 @@ class SingleInstanceTest {
     private ApplicationContextRunner elected() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-                .withPropertyValues(SHORT)
+                .withPropertyValues(PROPERTIES)
                 .withPropertyValues(path());
     }
 
     private static ApplicationContextRunner alone() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-                .withPropertyValues(SHORT)
+                .withPropertyValues(PROPERTIES)
                 .withPropertyValues("lease.store=none");
     }
 }

@@ -25,9 +25,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.support.GenericApplicationContext;
 
@@ -35,14 +33,8 @@ class LeaseMetricsTest {
     private final LeaderLease lease = newLease();
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(60));
-    }
-
     @AfterEach
     void close() {
-        Awaitility.reset();
         lease.close();
     }
 
@@ -64,7 +56,7 @@ class LeaseMetricsTest {
                 "lease.listeners.stop.unconfirmed")) {
             assertThat(registry.get(gauge).gauge().value()).as(gauge).isZero();
         }
-        assertThat(gauge("lease.ttl")).isEqualTo(20);
+        assertThat(gauge("lease.ttl")).isEqualTo(3600);
         assertThat(reasons("lease.commits", "outcome")).containsExactlyInAnyOrder("acknowledged", "fenced", "unknown");
         assertThat(reasons("lease.transitions", "reason"))
                 .containsExactlyInAnyOrder(
@@ -104,10 +96,10 @@ class LeaseMetricsTest {
         lease.start();
         await().until(() -> gauge("lease.role") == 1);
         assertThat(gauge("lease.epoch")).isEqualTo(1);
-        assertThat(gauge("lease.remaining")).isPositive().isLessThanOrEqualTo(20);
+        assertThat(gauge("lease.remaining")).isPositive().isLessThanOrEqualTo(3600);
         lease.state().commit("key", "value");
         assertThat(counter("lease.commits", "outcome", "acknowledged")).isEqualTo(1);
-        assertThat(counter("lease.transitions", "reason", "acquired")).isEqualTo(1);
+        await().until(() -> counter("lease.transitions", "reason", "acquired") == 1);
 
         lease.stepDown();
         await().until(() -> counter("lease.transitions", "reason", "stepped_down") == 1);
@@ -149,7 +141,7 @@ class LeaseMetricsTest {
                         "lease_epoch{name=\"orders\"} 0.0",
                         "lease_remaining_seconds{name=\"orders\"} 0.0",
                         "lease_since_confirmed_seconds{name=\"orders\"} 0.0",
-                        "lease_ttl_seconds{name=\"orders\"} 20.0",
+                        "lease_ttl_seconds{name=\"orders\"} 3600.0",
                         "lease_commits_total{name=\"orders\",outcome=\"fenced\"} 0.0",
                         "lease_transitions_total{name=\"orders\",reason=\"listener_failed\"} 0.0",
                         "lease_messages_in_flight{name=\"orders\"} 0.0",
@@ -179,7 +171,7 @@ class LeaseMetricsTest {
             await().until(() -> registry.get("lease.handover").functionTimer().count() == 1);
             assertThat(registry.get("lease.handover").functionTimer().totalTime(TimeUnit.SECONDS))
                     .isPositive()
-                    .isLessThan(20);
+                    .isLessThan(3600);
         }
     }
 
@@ -230,7 +222,7 @@ class LeaseMetricsTest {
 
     private static LeaderLease newLease(LeaseStore store, StateStore state) {
         LeaseSettings settings = LeaseSettings.builder("orders")
-                .ttl(Duration.ofSeconds(20))
+                .ttl(Duration.ofHours(1))
                 .renewInterval(Duration.ofMillis(150))
                 .build();
         return new LeaderLease(settings, store, state);

@@ -10,7 +10,6 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.time.Duration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -24,7 +23,7 @@ record MeteredApplication(ConfigurableApplicationContext context) implements Aut
         return new MeteredApplication(new SpringApplicationBuilder(Configured.class)
                 .properties(
                         "lease.name=orders",
-                        "lease.ttl=20s",
+                        "lease.ttl=1h",
                         "lease.renew-interval=500ms",
                         "server.port=0",
                         "spring.main.banner-mode=off",
@@ -65,7 +64,7 @@ record MeteredApplication(ConfigurableApplicationContext context) implements Aut
     public void close() {
         LeaderLease lease = lease();
         context.close();
-        await().atMost(Duration.ofSeconds(60)).until(() -> lease.status().phase() == Phase.CLOSED);
+        await().until(() -> lease.status().phase() == Phase.CLOSED);
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -8,7 +8,6 @@ import io.leasehold.spring.Readme;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,11 +39,11 @@ class MonitoringFilesTest {
     @BeforeAll
     static void leadOnce() {
         try (MeteredApplication application = MeteredApplication.start(MemoryStores.lease(), MemoryStores.state())) {
-            await().atMost(Duration.ofSeconds(60)).until(application.lease()::isHeld);
+            await().until(application.lease()::isHeld);
             application.lease().state().commit("key", "value");
-            await().atMost(Duration.ofSeconds(60)).until(() -> has(application, "lease.renew"));
+            await().until(() -> has(application, "lease.renew"));
             application.lease().stepDown();
-            await().atMost(Duration.ofSeconds(60)).until(() -> has(application, "lease.drain"));
+            await().until(() -> has(application, "lease.drain"));
             meters = application.meters().getMeters().stream()
                     .map(meter -> meter.getId().getName())
                     .filter(name -> name.startsWith("lease."))

@@ -15,10 +15,7 @@ import io.micrometer.observation.tck.TestObservationRegistry;
 import io.micrometer.observation.tck.TestObservationRegistryAssert;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.time.Duration;
 import java.util.List;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
@@ -47,13 +44,7 @@ class LeaseObservationAutoConfigurationTest {
 
     @BeforeEach
     void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
         prometheus.throwExceptionOnRegistrationFailure();
-    }
-
-    @AfterEach
-    void reset() {
-        Awaitility.reset();
     }
 
     private static long count(MeterRegistry registry, String name, String outcome) {

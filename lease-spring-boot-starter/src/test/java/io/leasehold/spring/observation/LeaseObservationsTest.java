@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,7 +30,7 @@ class LeaseObservationsTest {
     private final Recorder recorder = new Recorder();
     private final LeaderLease lease = new LeaderLease(
             LeaseSettings.builder("orders")
-                    .ttl(Duration.ofSeconds(20))
+                    .ttl(Duration.ofHours(1))
                     .renewInterval(Duration.ofMillis(150))
                     .build(),
             MemoryStores.lease(),
@@ -39,22 +38,21 @@ class LeaseObservationsTest {
 
     @BeforeEach
     void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
         registry.observationConfig().observationHandler(recorder);
     }
 
     @AfterEach
     void close() {
         lease.close();
-        Awaitility.reset();
     }
 
     @Test
     void everyOperationOfATermIsAnObservationWithItsOutcome() {
         lease.addObserver(new LeaseObservations(registry));
         lease.start();
-        await().until(lease::isHeld);
+        await().until(() -> !recorder.outcomes("lease.start").isEmpty());
         lease.state().commit("key", "value");
+        await().until(() -> !recorder.outcomes("lease.commit").isEmpty());
         await().until(() -> recorder.outcomes("lease.renew").contains("confirmed"));
         lease.stepDown();
         await().until(() -> !recorder.outcomes("lease.drain").isEmpty());

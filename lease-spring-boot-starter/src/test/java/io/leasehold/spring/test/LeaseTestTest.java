@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
+import io.leasehold.TestClock;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.Poller;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
@@ -27,14 +28,17 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.TestPropertySource;
 
 @SpringBootTest(
         classes = LeaseTestTest.Application.class,
         properties = {"lease.name=orders", "lease.listeners=poller"})
 @LeaseTest
+@TestPropertySource(properties = {"lease.ttl=1h", "lease.drain-timeout=10m"})
 @DirtiesContext
 class LeaseTestTest {
-    private static final Duration LONG = Duration.ofSeconds(30);
+    @Autowired
+    private TestClock clock;
 
     @Autowired
     private LeaderLease application;
@@ -94,8 +98,10 @@ class LeaseTestTest {
         lease.freeze();
         assertThat(application.isHeld()).isTrue();
 
-        await().atMost(LONG).until(() -> !application.isHeld());
-        await().atMost(LONG).until(() -> !poller.isRunning());
+        await().until(() -> !application.status().reachable());
+        clock.advance(Duration.ofMinutes(50));
+        await().until(() -> !application.isHeld());
+        await().until(() -> !poller.isRunning());
         assertThat(losses.reasons).containsExactly(SurrenderReason.UNCONFIRMED);
         assertThat(application.status().reachable()).isFalse();
     }
@@ -104,9 +110,9 @@ class LeaseTestTest {
     void aFreezeThatIsShortEndsNothing(TestLease lease) {
         long epoch = lease.grant().requireEpoch();
         lease.freeze();
-        await().atMost(LONG).until(() -> !application.status().reachable());
+        await().until(() -> !application.status().reachable());
         lease.thaw();
-        await().atMost(LONG).until(() -> application.status().reachable());
+        await().until(() -> application.status().reachable());
         assertThat(application.requireEpoch()).isEqualTo(epoch);
     }
 
@@ -118,8 +124,8 @@ class LeaseTestTest {
         // A renewal may have met the fence first.
         assertThatThrownBy(() -> state.commit("a", "3"))
                 .isInstanceOfAny(StateFenceException.class, NotHolderException.class);
-        await().atMost(LONG).until(() -> !application.isHeld() && !poller.isRunning());
-        assertThat(losses.reasons).containsExactly(SurrenderReason.FENCED);
+        await().until(() -> !application.isHeld() && !poller.isRunning());
+        await().untilAsserted(() -> assertThat(losses.reasons).containsExactly(SurrenderReason.FENCED));
     }
 
     @Test
@@ -141,6 +147,11 @@ class LeaseTestTest {
     @Configuration(proxyBeanMethods = false)
     @ImportAutoConfiguration(LeaseAutoConfiguration.class)
     static class Application {
+
+        @Bean
+        static TestClock clock() {
+            return TestClock.running();
+        }
 
         @Bean
         Losses losses() {

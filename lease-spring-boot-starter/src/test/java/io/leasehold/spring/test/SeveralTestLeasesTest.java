@@ -12,11 +12,13 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.TestPropertySource;
 
 @SpringBootTest(
         classes = SeveralTestLeasesTest.Application.class,
         properties = {"lease.leases.orders.start-attempts=1", "lease.leases.invoices.start-attempts=1"})
 @LeaseTest
+@TestPropertySource(properties = "lease.ttl=1h")
 @DirtiesContext
 class SeveralTestLeasesTest {
 

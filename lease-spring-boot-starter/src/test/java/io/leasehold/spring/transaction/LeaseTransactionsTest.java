@@ -8,9 +8,11 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.jdbc.JdbcStores;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateFenceException;
@@ -62,6 +64,7 @@ class LeaseTransactionsTest {
             .withPropertyValues(
                     "lease.name=orders",
                     "lease.store=jdbc",
+                    "lease.ttl=1h",
                     "lease.jdbc.initialize-schema=always",
                     "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=20000");
 
@@ -92,7 +95,8 @@ class LeaseTransactionsTest {
 
     private void lead(ApplicationContextRunner application, Consumer<Leader> work) {
         application.run(context -> {
-            await().until(context.getBean(LeaderLease.class)::isHeld);
+            LeaderLifecycle lifecycle = context.getBean(LeaderLifecycle.class);
+            await().until(() -> lifecycle.listeners().stage() == Stage.STARTED);
             JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
             jdbc.execute("create table work (id int)");
             work.accept(new Leader(context, context.getBean(LeaderState.class), jdbc));
@@ -149,7 +153,7 @@ class LeaseTransactionsTest {
             ApplicationContextRunner child = new ApplicationContextRunner()
                     .withParent(parent)
                     .withConfiguration(StarterAutoConfigurations.all())
-                    .withPropertyValues("lease.store=jdbc", "lease.jdbc.initialize-schema=always");
+                    .withPropertyValues("lease.store=jdbc", "lease.ttl=1h", "lease.jdbc.initialize-schema=always");
             child.withPropertyValues("lease.name=invoices").run(sibling -> {
                 lead(child.withPropertyValues("lease.name=orders"), leader -> {
                     TransactionTemplate own = leader.transaction();

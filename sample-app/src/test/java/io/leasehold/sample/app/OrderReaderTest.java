@@ -10,6 +10,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.context.ActiveProfiles;
+import org.springframework.test.context.TestPropertySource;
 
 /** The application with an embedded broker and database, and a lease that the test gives and takes. */
 @SpringBootTest(
@@ -21,6 +22,7 @@ import org.springframework.test.context.ActiveProfiles;
         })
 @ActiveProfiles("replica")
 @LeaseTest
+@TestPropertySource(properties = "lease.ttl=1h")
 class OrderReaderTest {
     @Autowired
     private OrderReader reader;
