@@ -16,7 +16,14 @@ jobs:
       image: debian:12
       options: --privileged
     steps:
+      # The earlier releases are built from the history, which the checkout fetches only if git is installed.
+      - run: |
+          apt-get update -qq
+          apt-get install -y -qq --no-install-recommends ca-certificates git
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
       # Debian 12 has no Java 25; .ci/run installs everything else.
       - uses: actions/setup-java@v5
         with:
