@@ -13,9 +13,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +39,6 @@ final class EpochDirectory {
     static final String MARKER = "marker.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(EpochDirectory.class);
-    private static final Pattern EPOCH = Pattern.compile("term-([1-9][0-9]{0,18})\\.json");
     private static final int MARKER_LIMIT = 64 * 1024;
 
     /** A marker that was read, and the directory that it was in. */
@@ -53,6 +49,7 @@ final class EpochDirectory {
     private final String leaseName;
     private final FileOperations files;
     private final WholeFiles whole;
+    private final TermNames termNames;
     private volatile @Nullable Seen seen;
     private volatile String reported = "";
 
@@ -62,6 +59,7 @@ final class EpochDirectory {
         this.leaseName = leaseName;
         this.files = files;
         this.whole = new WholeFiles(path, files);
+        this.termNames = new TermNames(path);
     }
 
     Path path() {
@@ -69,24 +67,21 @@ final class EpochDirectory {
     }
 
     Path file(long epoch) {
-        return path.resolve("term-" + epoch + ".json");
+        return termNames.file(epoch);
+    }
+
+    MixedDirectory mixed() {
+        return new MixedDirectory(path, files, termNames);
     }
 
     /** Whether a name in the directory is an epoch's file. */
     static boolean isEpochFile(String name) {
-        return epochOf(name) > 0;
+        return TermNames.isTerm(name);
     }
 
     /** The epochs that have a file. Throws {@link NoSuchFileException} where there is no directory. */
     NavigableSet<Long> epochs() throws IOException {
-        NavigableSet<Long> epochs = new TreeSet<>();
-        for (String name : files.list(path)) {
-            long epoch = epochOf(name);
-            if (epoch > 0) {
-                epochs.add(epoch);
-            }
-        }
-        return withoutStrangers(epochs);
+        return withoutStrangers(termNames.select(files.list(path)));
     }
 
     private NavigableSet<Long> withoutStrangers(NavigableSet<Long> epochs) {
@@ -122,6 +117,7 @@ final class EpochDirectory {
 
     /** Creates an epoch's file. False where another process has created it; an exception where that is not known. */
     boolean create(long epoch, byte[] contents) throws IOException {
+        mixed().seal();
         boolean created = whole.create(epoch, file(epoch), contents);
         if (created) {
             files.sync(path);
@@ -277,17 +273,5 @@ final class EpochDirectory {
     /** What the marker with an id looks like. */
     String example(String id) {
         return "{\"kind\":\"" + kind.text + "\",\"lease\":\"" + leaseName + "\",\"id\":\"" + id + "\"}";
-    }
-
-    private static long epochOf(String name) {
-        Matcher matcher = EPOCH.matcher(name);
-        if (!matcher.matches()) {
-            return 0;
-        }
-        try {
-            return Long.parseLong(matcher.group(1));
-        } catch (NumberFormatException beyondWhatAnEpochCanBe) {
-            return 0;
-        }
     }
 }

@@ -60,6 +60,7 @@ final class FileLeaseStore implements LeaseStore {
             if (contents == null) {
                 throw new LeaseStoreException(directory.file(highest) + " was deleted while the lease was read");
             }
+            directory.mixed().requireNoRival(contents, FILE_LIMIT);
             return snapshot(id, highest, contents);
         } catch (NoSuchFileException e) {
             return LeaseSnapshot.empty(null);
@@ -80,7 +81,8 @@ final class FileLeaseStore implements LeaseStore {
     @Override
     public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
         try {
-            return next.sequence() == 0 ? claim(expected, next) : renew(expected, next);
+            WriteOutcome outcome = next.sequence() == 0 ? claim(expected, next) : renew(expected, next);
+            return directory.mixed().hasRival(next, FILE_LIMIT) ? WriteOutcome.SUPERSEDED : outcome;
         } catch (IOException e) {
             throw failure("may or may not have been written, epoch " + next.epoch(), e);
         }

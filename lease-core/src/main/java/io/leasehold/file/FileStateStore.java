@@ -74,6 +74,7 @@ final class FileStateStore implements StateStore {
                                 + directory.example("the id in the lease's marker") + " into "
                                 + directory.path().resolve(EpochDirectory.MARKER) + ".");
             }
+            directory.mixed().requireNoNewerState(id, highest, largestState + FRAME);
             return new StateHead(
                     highest,
                     id,

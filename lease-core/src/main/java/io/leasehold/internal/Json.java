@@ -151,7 +151,8 @@ public final class Json {
                         parts.text("ttl"),
                         parts.text("expires_at"),
                         parts.flag("released"),
-                        parts.text("state"),
+                        // Format 1 has no such field.
+                        parts.has("state") ? parts.text("state") : "",
                         parts.textIfAny("process"))
                 .withTerms(parts.textIfAny("terms"));
     }

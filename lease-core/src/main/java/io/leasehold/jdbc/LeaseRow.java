@@ -152,6 +152,7 @@ final class LeaseRow {
                 || !("true".equals(released) || "false".equals(released))) {
             return null;
         }
+        String terms = Objects.requireNonNullElse(values.get(TERMS), "");
         try {
             LeaseRecord record = Json.term(
                     values.get(2),
@@ -162,8 +163,10 @@ final class LeaseRow {
                     values.get(5),
                     Boolean.parseBoolean(released),
                     values.get(7),
-                    Objects.requireNonNullElse(values.get(PROCESS), ""));
-            return record.withTerms(Objects.requireNonNullElse(values.get(TERMS), ""));
+                    Format1Table.hasStaleProcess(epoch(), terms)
+                            ? ""
+                            : Objects.requireNonNullElse(values.get(PROCESS), ""));
+            return record.withTerms(terms);
         } catch (UnreadableException e) {
             return null;
         }

@@ -90,7 +90,8 @@ enum SqlFailure {
                         + " the tables lease and lease_state if lease.jdbc.initialize-schema is always.";
             case OTHER_COLUMNS ->
                 "The table " + table + " has other columns than expected. Compare it with the script"
-                        + " io/leasehold/jdbc/schema-<database>.sql of the library's jar.";
+                        + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. "
+                        + Format1Table.remedy(table);
             case DENIED ->
                 "The database user lacks a permission on table " + table + ". Grant it select, insert and update.";
             case READ_ONLY ->

@@ -71,7 +71,7 @@ record RedisScript(String text, String digest) {
             return 1
             """);
 
-    private static RedisScript of(String text) {
+    static RedisScript of(String text) {
         return new RedisScript(text, Base16.digest(text.getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.Json.UnreadableException;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;
@@ -31,6 +32,9 @@ final class RedisStateStore extends ConditionalStateStore {
     private static final byte[] ABSENT = {(byte) 0xff};
 
     private final RedisHash hash;
+
+    /** Never reset: any record of another term that this object has returned may be in format 1. */
+    private volatile boolean sawFormat1;
 
     RedisStateStore(RedisStores stores, String leaseName) {
         hash = new RedisHash(stores, stores.keys(leaseName).state());
@@ -66,6 +70,9 @@ final class RedisStateStore extends ConditionalStateStore {
             }
         });
         try {
+            if (sawFormat1 && expected != null && !expected.sameTerm(next)) {
+                return Format1State.replace(hash, expected, next);
+            }
             return hash.run(RedisScript.WRITE_STATE, values.toArray(byte[][]::new));
         } catch (RedisFailure e) {
             throw new StateStoreException(
@@ -96,6 +103,7 @@ final class RedisStateStore extends ConditionalStateStore {
     private StateRecord parsed(Map<byte[], byte[]> found) {
         String version = "";
         String leaseId = null;
+        byte[] format1 = null;
         Map<String, String> entries = new HashMap<>();
         try {
             for (Map.Entry<byte[], byte[]> field : found.entrySet()) {
@@ -106,8 +114,16 @@ final class RedisStateStore extends ConditionalStateStore {
                     version = text(field.getValue());
                 } else if (name.equals("lease")) {
                     leaseId = text(field.getValue());
+                } else if (name.equals(Format1State.FIELD)) {
+                    format1 = field.getValue();
                 }
             }
+            if (leaseId == null && format1 != null) {
+                sawFormat1 = true;
+                return Format1State.read(version, format1);
+            }
+        } catch (UnreadableException e) {
+            throw damaged(String.valueOf(e.getMessage()));
         } catch (CharacterCodingException e) {
             throw damaged("a field is not UTF-8");
         }
@@ -140,15 +156,15 @@ final class RedisStateStore extends ConditionalStateStore {
                 + "). Restore the key from a backup, or delete it to begin with an empty state.");
     }
 
-    private static String version(StateRecord record) {
+    static String version(StateRecord record) {
         return record.epoch() + "/" + record.sequence() + "/" + record.holder();
     }
 
-    private static byte[] field(String name) {
+    static byte[] field(String name) {
         return RedisKeys.bytes(ENTRY + name);
     }
 
-    private static byte[] value(@Nullable String value) {
+    static byte[] value(@Nullable String value) {
         return value == null ? ABSENT : RedisKeys.bytes(value);
     }
 

@@ -86,12 +86,18 @@ final class LeaseJdbcAutoConfiguration {
             protected void runScripts(Scripts scripts) {
                 for (int attempt = 1; attempt < ATTEMPTS; attempt++) {
                     try {
-                        super.runScripts(scripts);
+                        migrateAndCreate(scripts);
                         return;
                     } catch (ScriptException e) {
                         LOG.debug("The tables of the lease could not be created; another instance may be doing it", e);
                     }
                 }
+                migrateAndCreate(scripts);
+            }
+
+            /** In this order, because H2 drops the table during a migration, and another instance must not create it then. */
+            private void migrateAndCreate(Scripts scripts) {
+                LeaseTableMigration.runIfNeeded(getDataSource());
                 super.runScripts(scripts);
             }
         }

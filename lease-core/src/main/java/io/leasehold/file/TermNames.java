@@ -1,0 +1,90 @@
+package io.leasehold.file;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The file names of the terms in one directory: {@code term-7.json}, or {@code 7.json} in format 1. A directory in format 1
+ * keeps its names, so that old and new instances compete for the same file. Thread-safe.
+ */
+final class TermNames {
+    static final Pattern FORMAT_1 = Pattern.compile("([1-9][0-9]{0,18})\\.json");
+    private static final Pattern FORMAT_2 = Pattern.compile("term-" + FORMAT_1.pattern());
+
+    private enum Layout {
+        FORMAT_1,
+        FORMAT_2,
+        MIXED
+    }
+
+    private final Path directory;
+    private volatile Layout layout = Layout.FORMAT_2;
+
+    TermNames(Path directory) {
+        this.directory = directory;
+    }
+
+    static boolean isTerm(String name) {
+        return epoch(FORMAT_2, name) > 0 || epoch(FORMAT_1, name) > 0;
+    }
+
+    /** The file of an epoch, in the format of the last listing that had a term. */
+    Path file(long epoch) {
+        return directory.resolve((layout == Layout.FORMAT_1 ? "" : "term-") + epoch + ".json");
+    }
+
+    /** Whether the last listing had terms in both formats. See {@link MixedDirectory}. */
+    boolean areMixed() {
+        return layout == Layout.MIXED;
+    }
+
+    /**
+     * Detects the format of a listing, and returns the epochs in that format.
+     *
+     * @throws MarkerException if format 2 has appeared beside the format 1 that this process uses
+     */
+    NavigableSet<Long> select(List<String> listing) throws MarkerException {
+        NavigableSet<Long> old = epochs(FORMAT_1, listing);
+        NavigableSet<Long> current = epochs(FORMAT_2, listing);
+        boolean sealed = old.remove(MixedDirectory.SEAL);
+        if (current.isEmpty() && !sealed) {
+            if (!old.isEmpty()) {
+                layout = Layout.FORMAT_1;
+            }
+            return old;
+        }
+        if (old.isEmpty()) {
+            layout = Layout.FORMAT_2;
+        } else if (layout == Layout.FORMAT_1) {
+            throw MixedDirectory.conflict(directory, old.last());
+        } else if (layout != Layout.MIXED) {
+            layout = Layout.MIXED;
+            MixedDirectory.warn(directory, old.last());
+        }
+        return current;
+    }
+
+    static NavigableSet<Long> epochs(Pattern format, List<String> listing) {
+        NavigableSet<Long> epochs = new TreeSet<>();
+        for (String name : listing) {
+            long epoch = epoch(format, name);
+            if (epoch > 0) {
+                epochs.add(epoch);
+            }
+        }
+        return epochs;
+    }
+
+    private static long epoch(Pattern format, String name) {
+        Matcher matcher = format.matcher(name);
+        try {
+            return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
+        } catch (NumberFormatException tooLarge) {
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,9 @@
+-- Migrates the lease table of release 29346d7. If your table has another name, replace it below.
+-- The defaults let instances of that release keep running. A second run changes nothing.
+-- H2 copies a table to add a column, and loses concurrent writes. Exclusive mode pauses the other sessions.
+-- It needs admin rights. Without them, stop all instances and run only the alter statements.
+set exclusive 1;
+alter table lease add column if not exists state varchar(40) default '' not null;
+alter table lease add column if not exists process varchar(600) default '' not null;
+alter table lease add column if not exists terms character large object default '' not null;
+set exclusive 0;
