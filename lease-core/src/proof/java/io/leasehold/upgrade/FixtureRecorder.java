@@ -1,0 +1,86 @@
+package io.leasehold.upgrade;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.Release;
+import java.io.IOException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Records the missing fixtures by running the released jars. It is not part of the build. For a new release, add it to
+ * {@link Release}, {@link Fixture#RELEASES} and {@code .ci/build-releases}, run that script, and then:
+ *
+ * <pre>mvn test -pl lease-core -Pproof -Dtest=FixtureRecorder</pre>
+ */
+class FixtureRecorder {
+
+    @ParameterizedTest
+    @EnumSource
+    void recordMissingFixtures(Release release, @TempDir Path directory) throws Exception {
+        try (ReleaseProcess first = ReleaseProcess.of(release);
+                ReleaseProcess second = ReleaseProcess.of(release)) {
+            for (String store : Storages.ALL) {
+                Path file = Path.of("src/test/resources" + Fixture.resource(release.commit(), store));
+                if (Files.exists(file)) {
+                    continue;
+                }
+                try (Storage storage = Storages.create(store, directory)) {
+                    Map<String, String> contents = new TreeMap<>();
+                    if (storage instanceof DatabaseStorage database) {
+                        String schema = schema(release, store);
+                        database.execute(schema);
+                        contents.put("schema", schema);
+                    }
+                    first.connect(storage, directory.resolve("journal"));
+                    second.connect(storage, directory.resolve("journal"));
+                    lead(first, second);
+                    if (release != Release.FORMAT_1) {
+                        share(first, second);
+                    }
+                    contents.putAll(storage.dump());
+                    Files.createDirectories(requireNonNull(file.getParent()));
+                    Files.writeString(
+                            file,
+                            JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValueAsString(contents) + "\n");
+                }
+            }
+        }
+    }
+
+    private static void lead(ReleaseProcess first, ReleaseProcess second) {
+        first.ask("start", "PT1H");
+        first.awaitLeadership();
+        first.ask("commit", "last", "16");
+        first.ask("stop");
+        second.ask("start", "PT1H");
+        assertThat(second.awaitLeadership()).isEqualTo(Fixture.EPOCH);
+        Fixture.ENTRIES.forEach((key, value) -> second.ask("commit", key, value));
+        second.ask("stop");
+    }
+
+    private static void share(ReleaseProcess first, ReleaseProcess second) {
+        first.ask("share");
+        first.awaitPartitions(Fixture.PARTITIONS);
+        second.ask("share");
+        second.awaitPartitions(Fixture.PARTITIONS / 2);
+        first.ask("stop");
+        second.awaitPartitions(Fixture.PARTITIONS);
+        second.ask("stop");
+    }
+
+    private static String schema(Release release, String platform) throws IOException {
+        try (var jar = FileSystems.newFileSystem(release.coreJar())) {
+            return Files.readString(jar.getPath("io/leasehold/jdbc/schema-" + platform + ".sql"))
+                    .replaceAll(" *--.*\n", "");
+        }
+    }
+}

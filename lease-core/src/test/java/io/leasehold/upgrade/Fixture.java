@@ -1,0 +1,44 @@
+package io.leasehold.upgrade;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * What a release stored, recorded by {@code FixtureRecorder}: two terms of the lease "orders", and four partitions named
+ * "shards" if the release has partitions. All leases are released, and their ttl is an hour.
+ */
+public final class Fixture {
+    public static final String FORMAT_1 = "29346d7";
+    public static final Map<String, String> ENTRIES =
+            Map.of("last", "17", "Größe 注文", "naïve 🚀", "empty", "", "state", "\"a\"\\\n\t'b'");
+
+    static final List<String> RELEASES = List.of(FORMAT_1, "a731130");
+    static final long EPOCH = 2;
+    static final int PARTITIONS = 4;
+
+    private Fixture() {}
+
+    /** The stored texts, by file name, key or object name. For a database, "schema" and "rows" are SQL. */
+    public static Map<String, String> read(String release, String store) throws IOException {
+        return JsonMapper.shared()
+                .readValue(text(resource(release, store)), new TypeReference<TreeMap<String, String>>() {});
+    }
+
+    static String resource(String release, String store) {
+        return "/io/leasehold/upgrade/" + release + "/" + store + ".json";
+    }
+
+    static String text(String resource) throws IOException {
+        try (InputStream in = requireNonNull(Fixture.class.getResourceAsStream(resource), resource)) {
+            return new String(in.readAllBytes(), UTF_8);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.leasehold.upgrade;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.leasehold.LeaseSettings;
+import io.leasehold.file.FileStores;
+import io.leasehold.jdbc.JdbcStores;
+import io.leasehold.kubernetes.KubernetesStores;
+import io.leasehold.redis.RedisStores;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseStore;
+import io.lettuce.core.RedisURI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.sql.DataSource;
+
+/** Opens the stores at the address of a {@link Storage}. Also runs on the jars of earlier releases. */
+class StoreClient implements AutoCloseable {
+    static final String NAMESPACE = "upgrade";
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /** The longest timeout that the Kubernetes stores accept. */
+    static final Duration API_TIMEOUT = Duration.ofSeconds(10);
+
+    record Pair(LeaseStore lease, StateStore state) {}
+
+    final String address;
+    private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
+
+    StoreClient(String address) {
+        this.address = address;
+    }
+
+    static LeaseSettings settings(String name, String holder, Duration ttl) {
+        return LeaseSettings.builder(name)
+                .holderPrefix(holder)
+                .ttl(ttl)
+                .renewInterval(Duration.ofMillis(100))
+                .build();
+    }
+
+    Pair open(String name) {
+        if (address.startsWith("jdbc:")) {
+            JdbcStores stores = new JdbcStores(pool(), new JdbcStores.Options("lease", "lease_state", TIMEOUT, true));
+            return new Pair(own(stores.lease(name)), stores.state(name));
+        }
+        if (address.startsWith("redis:")) {
+            RedisStores stores = own(RedisStores.to(
+                    RedisURI.create(address),
+                    new RedisStores.Options(RedisStores.Options.DEFAULTS.keyPrefix(), TIMEOUT)));
+            return new Pair(stores.lease(name), stores.state(name));
+        }
+        if (address.startsWith("http:")) {
+            KubernetesStores stores =
+                    own(KubernetesStores.of(kubernetes(), new KubernetesStores.Options(NAMESPACE, API_TIMEOUT)));
+            return new Pair(stores.lease(name), stores.state(name));
+        }
+        Path path = Path.of(address, name);
+        return new Pair(
+                FileStores.lease(path, name, FileStores.Options.DEFAULTS),
+                FileStores.state(path.resolve("state"), name, FileStores.Options.DEFAULTS));
+    }
+
+    final DataSource pool() {
+        HikariDataSource pool = own(new HikariDataSource());
+        pool.setJdbcUrl(address);
+        pool.setMinimumIdle(0);
+        return pool;
+    }
+
+    final KubernetesClient kubernetes() {
+        Config config = Config.empty();
+        config.setMasterUrl(address);
+        config.setHttp2Disable(true);
+        return own(new KubernetesClientBuilder().withConfig(config).build());
+    }
+
+    /** Closes the resource with this client, before the earlier ones. */
+    final <T extends AutoCloseable> T own(T resource) {
+        resources.add(0, resource);
+        return resource;
+    }
+
+    @Override
+    public final void close() {
+        while (!resources.isEmpty()) {
+            try {
+                resources.remove(0).close();
+            } catch (Exception e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+}

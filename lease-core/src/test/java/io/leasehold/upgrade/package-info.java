@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.upgrade;
+
+import org.jspecify.annotations.NullMarked;
