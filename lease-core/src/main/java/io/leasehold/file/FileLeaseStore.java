@@ -11,6 +11,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p>Each file names the directory that it was written into. In a copy of that directory, which may lack the newest terms, no
  * term counts as released or expired until it has been seen unchanged for the longest ttl.
  */
-final class FileLeaseStore implements LeaseStore {
+public final class FileLeaseStore implements LeaseStore {
     /** Epochs this far below the newest are deleted. */
     private static final int KEPT_EPOCHS = 128;
 
@@ -46,6 +47,20 @@ final class FileLeaseStore implements LeaseStore {
     FileLeaseStore(EpochDirectory directory, boolean create) {
         this.directory = directory;
         this.create = create;
+    }
+
+    /**
+     * Opens the store.
+     *
+     * @param path the absolute path of its directory
+     * @param leaseName the lease's name
+     * @param options the options
+     * @return the store
+     * @deprecated Use {@link FileStores#lease}.
+     */
+    @Deprecated
+    public static FileLeaseStore open(Path path, String leaseName, FileStoreOptions options) {
+        return (FileLeaseStore) FileStores.lease(path, leaseName, options.toOptions());
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.leasehold.state.StateStoreException;
 import io.leasehold.store.StateVersion;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The needs of the file system are those of {@link FileLeaseStore}. Safe for use by several threads.
  */
-final class FileStateStore implements StateStore {
+public final class FileStateStore implements StateStore {
     /** How many segments below the newest are kept, for people to look at. */
     private static final int KEPT_SEGMENTS = 2;
 
@@ -60,6 +61,20 @@ final class FileStateStore implements StateStore {
         this.directory = directory;
         this.create = create;
         this.largestState = largestState;
+    }
+
+    /**
+     * Opens the store.
+     *
+     * @param path the absolute path of its directory
+     * @param leaseName the lease's name
+     * @param options the options
+     * @return the store
+     * @deprecated Use {@link FileStores#state}.
+     */
+    @Deprecated
+    public static FileStateStore open(Path path, String leaseName, FileStoreOptions options) {
+        return (FileStateStore) FileStores.state(path, leaseName, options.toOptions());
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * After a fail-over to a replica that had not yet received the last writes, the lease may go back to an older row; only a
  * state store that did not lose writes then keeps epochs rising. Safe for use by several threads.
  */
-final class JdbcLeaseStore extends ConditionalLeaseStore {
+public final class JdbcLeaseStore extends ConditionalLeaseStore {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcLeaseStore.class);
 
     private final String name;
@@ -43,6 +44,20 @@ final class JdbcLeaseStore extends ConditionalLeaseStore {
         this.sessions = sessions;
         this.notices = notices;
         sessions.opened();
+    }
+
+    /**
+     * Creates a store that shares no connection with others.
+     *
+     * @param dataSource the database
+     * @param leaseName the lease's name
+     * @param options the options
+     * @return the store
+     * @deprecated Use {@link JdbcStores#lease}.
+     */
+    @Deprecated
+    public static JdbcLeaseStore open(DataSource dataSource, String leaseName, JdbcStoreOptions options) {
+        return (JdbcLeaseStore) new JdbcStores(dataSource, options.toOptions()).lease(leaseName);
     }
 
     @Override

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>The whole state is one text: its size is bounded by what the database takes in one statement, which is 16 MB on MariaDB
  * ({@code max_allowed_packet}). Safe for use by several threads.
  */
-final class JdbcStateStore extends ConditionalStateStore {
+public final class JdbcStateStore extends ConditionalStateStore {
     private static final String COLUMNS = "name, lease_id, holder, epoch, sequence, entries";
     private static final Logger LOG = LoggerFactory.getLogger(JdbcStateStore.class);
 
@@ -44,6 +44,20 @@ final class JdbcStateStore extends ConditionalStateStore {
         this.options = options;
         this.table = options.stateTable();
         this.sessions = sessions;
+    }
+
+    /**
+     * Creates a store that shares no connection with others.
+     *
+     * @param dataSource the database
+     * @param leaseName the lease's name
+     * @param options the options
+     * @return the store
+     * @deprecated Use {@link JdbcStores#state}.
+     */
+    @Deprecated
+    public static JdbcStateStore open(DataSource dataSource, String leaseName, JdbcStoreOptions options) {
+        return (JdbcStateStore) new JdbcStores(dataSource, options.toOptions()).state(leaseName);
     }
 
     @Override

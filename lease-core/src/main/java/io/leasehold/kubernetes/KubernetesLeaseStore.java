@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not guaranteed: where a person deletes the Lease under its holder, and no state store remembers the epoch.
  */
-final class KubernetesLeaseStore extends ConditionalLeaseStore {
+public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     /** A look at the lease, with the version that a write replaces; null where there was none. */
     private record Look(LeaseSnapshot snapshot, @Nullable Lease lease) {}
 
@@ -39,6 +39,18 @@ final class KubernetesLeaseStore extends ConditionalLeaseStore {
         this.location = "kubernetes:" + api.namespace() + "/" + name;
         this.leases = api.client().leases().inNamespace(api.namespace());
         this.object = new ApiObject<>(api, leases, "coordination.k8s.io", "leases", name);
+    }
+
+    /**
+     * Creates the store.
+     *
+     * @param api the API server
+     * @param leaseName the lease's name
+     * @deprecated Use {@link KubernetesStores#lease}.
+     */
+    @Deprecated
+    public KubernetesLeaseStore(KubernetesApi api, String leaseName) {
+        this(api.stores(), leaseName);
     }
 
     @Override

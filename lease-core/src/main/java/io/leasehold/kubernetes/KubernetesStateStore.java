@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not guaranteed: where a person deletes the ConfigMap, the state and the memory of its epochs are gone. A holder whose
  * state was deleted writes the whole state anew with its next commit.
  */
-final class KubernetesStateStore extends ConditionalStateStore {
+public final class KubernetesStateStore extends ConditionalStateStore {
     private static final String KEY = "state.json";
     private static final long LARGEST_BYTES = 1024L * 1024;
     /** Kept free for the next term, whose epoch and holder's name may be longer. */
@@ -44,6 +44,18 @@ final class KubernetesStateStore extends ConditionalStateStore {
         this.location = "kubernetes:" + api.namespace() + "/configmaps/" + name;
         this.object =
                 new ApiObject<>(api, api.client().configMaps().inNamespace(api.namespace()), "", "configmaps", name);
+    }
+
+    /**
+     * Creates the store.
+     *
+     * @param api the API server
+     * @param leaseName the lease's name
+     * @deprecated Use {@link KubernetesStores#state}.
+     */
+    @Deprecated
+    public KubernetesStateStore(KubernetesApi api, String leaseName) {
+        this(api.stores(), leaseName);
     }
 
     @Override

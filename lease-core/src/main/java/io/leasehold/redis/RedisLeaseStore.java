@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * the channel {@code <prefix>{<name>}:changes}. The guarantees are those of {@link ConditionalLeaseStore}, for as long as Redis
  * loses no acknowledged write: see the package.
  */
-final class RedisLeaseStore extends ConditionalLeaseStore {
+public final class RedisLeaseStore extends ConditionalLeaseStore {
     private static final Logger LOG = LoggerFactory.getLogger(RedisLeaseStore.class);
     private static final byte[] EPOCH = RedisKeys.bytes("epoch");
     private static final byte[] RECORD = RedisKeys.bytes("record");
@@ -42,6 +42,19 @@ final class RedisLeaseStore extends ConditionalLeaseStore {
         this.hash = new RedisHash(stores, keys.lease());
         this.key = keys.lease();
         this.channel = keys.channel();
+    }
+
+    /**
+     * Creates the store.
+     *
+     * @param connections the server
+     * @param leaseName the lease's name
+     * @param options the options
+     * @deprecated Use {@link RedisStores#lease}.
+     */
+    @Deprecated
+    public RedisLeaseStore(RedisConnections connections, String leaseName, RedisStoreOptions options) {
+        this(connections.stores(options), leaseName);
     }
 
     @Override

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The guarantees are those of {@link ConditionalStateStore}, for as long as Redis loses no acknowledged write: see the
  * package.
  */
-final class RedisStateStore extends ConditionalStateStore {
+public final class RedisStateStore extends ConditionalStateStore {
     private static final String ENTRY = "entry:";
 
     /** No text in UTF-8 is this. */
@@ -38,6 +38,19 @@ final class RedisStateStore extends ConditionalStateStore {
 
     RedisStateStore(RedisStores stores, String leaseName) {
         hash = new RedisHash(stores, stores.keys(leaseName).state());
+    }
+
+    /**
+     * Creates the store.
+     *
+     * @param connections the server
+     * @param leaseName the lease's name
+     * @param options the options
+     * @deprecated Use {@link RedisStores#state}.
+     */
+    @Deprecated
+    public RedisStateStore(RedisConnections connections, String leaseName, RedisStoreOptions options) {
+        this(connections.stores(options), leaseName);
     }
 
     @Override
