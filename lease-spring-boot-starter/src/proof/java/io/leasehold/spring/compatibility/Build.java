@@ -1,0 +1,114 @@
+package io.leasehold.spring.compatibility;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.Release;
+import io.leasehold.spring.LeaderOnly;
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/** The classes and resources of both modules, by their paths in the jars. */
+record Build(Map<String, byte[]> files) {
+    static Build of(Release release) throws IOException {
+        return read(List.of(release.coreJar(), release.starterJar()));
+    }
+
+    static Build current() throws IOException {
+        return read(currentLocations());
+    }
+
+    private static List<Path> currentLocations() {
+        return Stream.of(LeaderLease.class, LeaderOnly.class)
+                .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+                .map(url -> Path.of(URI.create(url.toString())))
+                .toList();
+    }
+
+    /** The class path of the tests without the two modules. */
+    static List<String> libraries() {
+        List<Path> own = currentLocations();
+        return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                .filter(entry -> entry.endsWith(".jar") && !own.contains(Path.of(entry)))
+                .toList();
+    }
+
+    private static Build read(List<Path> locations) throws IOException {
+        Map<String, byte[]> files = new TreeMap<>();
+        for (Path location : locations) {
+            try (FileSystem jar = Files.isDirectory(location) ? null : FileSystems.newFileSystem(location)) {
+                Path root = jar == null ? location : jar.getPath("/");
+                try (Stream<Path> all = Files.walk(root)) {
+                    for (Path file : all.filter(Files::isRegularFile).toList()) {
+                        files.put(root.relativize(file).toString(), Files.readAllBytes(file));
+                    }
+                }
+            }
+        }
+        return new Build(files);
+    }
+
+    /** The contents of a file, or an empty string if it is missing. */
+    String text(String file) {
+        return new String(files.getOrDefault(file, new byte[0]), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Simulates a careless rename in all files. Only the last character changes, so class files stay valid. */
+    Build renaming(String... names) {
+        Map<String, byte[]> changed = new TreeMap<>();
+        for (String file : files.keySet()) {
+            String path = file;
+            String contents = text(file);
+            for (String name : names) {
+                String renamed = name.substring(0, name.length() - 1) + "x";
+                path = path.replace(name, renamed);
+                contents = contents.replace(name, renamed);
+            }
+            changed.put(path, contents.getBytes(StandardCharsets.ISO_8859_1));
+        }
+        return new Build(changed);
+    }
+
+    Path writeJar(Path directory) throws IOException {
+        Path jar = Files.createTempFile(directory, "leasehold", ".jar");
+        try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(jar))) {
+            for (Map.Entry<String, byte[]> file : files.entrySet()) {
+                out.putNextEntry(new ZipEntry(file.getKey()));
+                out.write(file.getValue());
+            }
+        }
+        return jar;
+    }
+
+    /** Loads Leasehold from this build only, and shares the libraries with the tests. */
+    URLClassLoader newClassLoader(Path directory) throws IOException {
+        ClassLoader libraries = new ClassLoader(Build.class.getClassLoader()) {
+            @Override
+            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                if (name.startsWith("io.leasehold.")) {
+                    throw new ClassNotFoundException(name);
+                }
+                return super.loadClass(name, resolve);
+            }
+
+            @Override
+            public @Nullable URL getResource(String name) {
+                return name.startsWith("io/leasehold/") ? null : super.getResource(name);
+            }
+        };
+        return new URLClassLoader(new URL[] {writeJar(directory).toUri().toURL()}, libraries);
+    }
+}
