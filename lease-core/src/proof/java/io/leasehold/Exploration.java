@@ -1,14 +1,13 @@
 package io.leasehold;
 
+import java.util.function.IntPredicate;
 import io.leasehold.Explorer.Successor;
 import io.leasehold.SimulationChecks.Rule;
 import io.leasehold.SimulationChecks.Violation;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The search through all states of a world, those first that the fewest pauses and faults lead to: what is found first is
- * the simplest, and a search that runs out of time has looked at everything up to some number of them.
+ * the simplest, and a search that reaches its limit has looked at everything up to some number of them.
  */
 final class Exploration {
     /** How a state was reached with the fewest pauses and faults so far. */
@@ -44,6 +43,9 @@ final class Exploration {
             @Nullable Violation violation,
             List<String> schedule) {}
 
+    /** Bounds the memory of a search. */
+    static final int MOST_STATES = 6_000_000;
+
     private final ExplorerWorld world;
     private final Explorer explorer;
     private final Map<ExploredState, Arrival> reached = new HashMap<>();
@@ -54,19 +56,18 @@ final class Exploration {
         this.explorer = new Explorer(world);
     }
 
-    /** Searches until everything was looked at, something is found, or the time or the memory for it is used up. */
-    Result search(Duration time, long mostStates) {
-        return search(time, mostStates, EnumSet.allOf(Rule.class));
-    }
-
-    /** The same, for violations of some rules only; after others the history just goes on. */
-    Result search(Duration time, long mostStates, Set<Rule> rules) {
-        long endNs = System.nanoTime() + time.toNanos();
+    /**
+     * Searches until no state is left, a rule is broken, or the limit is reached.
+     *
+     * @param limit tests the number of states reached so far
+     * @param rules the rules to check; a history continues after violations of others
+     */
+    Result search(IntPredicate limit, Set<Rule> rules) {
         wait(0).add(begin());
         for (int cost = 0; cost < waiting.size(); cost++) {
             Deque<ExploredState> now = waiting.get(cost);
             while (!now.isEmpty()) {
-                if (System.nanoTime() - endNs > 0 || reached.size() >= mostStates) {
+                if (limit.test(reached.size())) {
                     return result(cost - 1, false, null, List.of());
                 }
                 ExploredState at = now.removeLast();

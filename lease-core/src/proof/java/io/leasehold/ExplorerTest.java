@@ -1,5 +1,7 @@
 package io.leasehold;
 
+import io.leasehold.SimulationChecks.Rule;
+import java.util.EnumSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -17,17 +19,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * The shipped election and file stores in all histories of small worlds, simplest first. {@code
- * -Dleasehold.explorer.seconds} sets the time for all worlds; {@code -Dleasehold.explorer.schedule} names a file with one
+ * -Dleasehold.explorer.states} sets the number of states in each world; {@code -Dleasehold.explorer.seconds} continues beyond
+ * them, and is the time for all worlds; {@code -Dleasehold.explorer.schedule} names a file with one
  * history to repeat, the world in its first line and an event in each of the others, as a violation prints it.
  */
 @ExtendWith(QuietLog.class)
 @Tag("proof")
+@Tag("search")
 class ExplorerTest {
-    private static final int SECONDS = 180;
-    /** In less time for each world, a search need not get anywhere. */
-    private static final Duration LEAST = Duration.ofSeconds(5);
-
-    private static final long MOST_STATES = 6_000_000;
+    private static final int STATES = Integer.getInteger("leasehold.explorer.states", SearchDepth.of(50_000, 2_000_000));
 
     @Test
     void everyRuleHoldsInEveryHistory() throws IOException {
@@ -37,7 +37,7 @@ class ExplorerTest {
             return;
         }
         List<ExplorerWorld> worlds = ExplorerWorlds.all();
-        Duration each = Duration.ofSeconds(Integer.getInteger("leasehold.explorer.seconds", SECONDS))
+        Duration each = Duration.ofSeconds(Integer.getInteger("leasehold.explorer.seconds", 0))
                 .dividedBy(worlds.size());
         long states = 0;
         int handedOver = 0;
@@ -49,15 +49,14 @@ class ExplorerTest {
             begun += result.complete() >= 0 ? 1 : 0;
         }
         System.out.println("Explorer: " + states + " states in " + worlds.size() + " worlds");
-        if (each.compareTo(LEAST) >= 0) {
             assertThat(handedOver).as("worlds with a takeover").isGreaterThan(worlds.size() / 2);
             assertThat(begun).as("worlds with every history without a pause").isGreaterThan(worlds.size() / 2);
-        }
     }
 
     private static Result explore(ExplorerWorld world, Duration time) {
         Exploration exploration = new Exploration(world);
-        Result result = exploration.search(time, MOST_STATES);
+        long endNs = System.nanoTime() + time.toNanos();
+        Result result = exploration.search(states -> states >= STATES && (states >= Exploration.MOST_STATES || System.nanoTime() - endNs >= 0), EnumSet.allOf(Rule.class));
         Violation violation = result.violation();
         if (violation != null) {
             fail(violation + "\n" + world + "\n" + String.join("\n", result.schedule()));

@@ -3,11 +3,11 @@ package io.leasehold;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tries seeds from 1 on for a few seconds: {@code -Dleasehold.fuzz.seconds} sets for how many, {@code -Dleasehold.fuzz.seed}
- * repeats one.
+ * Tries a fixed number of seeds, from 1. {@code -Dleasehold.fuzz.seconds} continues with further seeds until that time has
+ * passed, and {@code -Dleasehold.fuzz.seed} repeats one.
  */
 public final class Fuzz {
-    private static final int SECONDS = 4;
+    private static final int SOAK_FACTOR = 50;
 
     private Fuzz() {}
 
@@ -17,10 +17,11 @@ public final class Fuzz {
     }
 
     /** Runs the trial for one seed after another, and tells the seed of one that fails. */
-    public static void run(String what, Trial trial) {
+    public static void run(String what, int seeds, Trial trial) {
+        int last = SearchDepth.of(seeds, SOAK_FACTOR * seeds);
         Long only = Long.getLong("leasehold.fuzz.seed");
         long untilNs =
-                System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", SECONDS));
+                System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", 0));
         long seed = only != null ? only : 1;
         do {
             try {
@@ -29,7 +30,7 @@ public final class Fuzz {
                 throw new AssertionError(what + ", -Dleasehold.fuzz.seed=" + seed, e);
             }
             seed++;
-        } while (only == null && System.nanoTime() - untilNs < 0);
+        } while (only == null && (seed <= last || System.nanoTime() - untilNs < 0));
         System.out.println("Fuzz: " + what + ", seeds up to " + (seed - 1));
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Two contenders on real files, whose contents and neighbours are garbled while time is moved by hand. */
 @ExtendWith(QuietLog.class)
+@Tag("search")
 class LeaseFuzzTest {
     @TempDir
     Path temporary;
@@ -30,7 +32,7 @@ class LeaseFuzzTest {
 
     @Test
     void aLeaseThatIsBeingRenewedIsNeverTakenOverWhateverItsFilesHold() {
-        Fuzz.run("contents beside a live holder", seed -> {
+        Fuzz.run("contents beside a live holder", 10, seed -> {
             FuzzedElection election = election("renewed", seed);
             election.begin();
             long epoch = election.holder.lease().epoch();
@@ -45,7 +47,7 @@ class LeaseFuzzTest {
 
     @Test
     void namesThatAreNoEpochsAreNeverTakenForOnes() {
-        Fuzz.run("names that are almost epochs", seed -> {
+        Fuzz.run("names that are almost epochs", 10, seed -> {
             FuzzedElection election = election("names", seed);
             election.begin();
             long epoch = election.holder.lease().epoch();
@@ -60,7 +62,7 @@ class LeaseFuzzTest {
 
     @Test
     void whatCannotBeReadIsNamedAndNobodyLeadsUntilItCan() {
-        Fuzz.run("epochs that are no files", seed -> {
+        Fuzz.run("epochs that are no files", 20, seed -> {
             FuzzedElection election = election("obstacle", seed);
             election.begin();
             Path obstacle = election.plantObstacle();
@@ -76,7 +78,7 @@ class LeaseFuzzTest {
 
     @Test
     void garbledRemainsNeverBringBackAnEpochOrAnOlderState() {
-        Fuzz.run("contents that were left behind", seed -> {
+        Fuzz.run("contents that were left behind", 30, seed -> {
             FuzzedElection election = election("remains", seed);
             election.begin();
             election.garbleRemains();

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  * another, of a term whose deadline and end are one state. Time passes by an operation of its own.
  */
 @Tag("proof")
+@Tag("search")
 @Param(name = "seconds", gen = IntGen.class, conf = "1:9")
 public class LeaseLincheckTest {
     private final TestedClock clock = new TestedClock();
@@ -105,8 +106,8 @@ public class LeaseLincheckTest {
                 .actorsPerThread(3)
                 .actorsBefore(2)
                 .actorsAfter(2)
-                .iterations(12)
-                .invocationsPerIteration(150)
+                .iterations(SearchDepth.of(12, 50))
+                .invocationsPerIteration(SearchDepth.of(50, 500))
                 .minimizeFailedScenario(false)
                 .sequentialSpecification(OneTerm.class)
                 .check(LeaseLincheckTest.class);

@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import javax.tools.StandardLocation;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -25,6 +26,15 @@ import javax.tools.ToolProvider;
 final class MutantSource {
     private static final Path SOURCES = Path.of("src", "main", "java", "io", "leasehold");
     private static final String PACKAGE = "io.leasehold.";
+    private static final JavaCompiler COMPILER = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "the tests need a JDK, not only a JRE");
+
+    /** Stays open, so that the jars of the class path are indexed once for all mutants. */
+    private static final StandardJavaFileManager FILES = COMPILER.getStandardFileManager(null, null, null);
+
+    static {
+        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+        FILES.handleOption("-cp", List.of(classPath).iterator());
+    }
 
     private MutantSource() {}
 
@@ -73,23 +83,12 @@ final class MutantSource {
                 MutantSource.class.getClassLoader());
     }
 
-    private static void compile(List<Path> sources, Path classes) throws IOException {
-        JavaCompiler compiler =
-                Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "the tests need a JDK, not only a JRE");
+    private static synchronized void compile(List<Path> sources, Path classes) throws IOException {
         StringWriter messages = new StringWriter();
-        String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
-            boolean compiled = compiler.getTask(
-                            messages,
-                            files,
-                            null,
-                            List.of("-proc:none", "-parameters", "-nowarn", "-cp", classPath, "-d", classes.toString()),
-                            null,
-                            files.getJavaFileObjectsFromPaths(sources))
-                    .call();
-            if (!compiled) {
-                throw new IllegalArgumentException(sources + " does not compile: " + messages);
-            }
+        FILES.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
+        List<String> options = List.of("-proc:none", "-parameters", "-nowarn");
+        if (!COMPILER.getTask(messages, FILES, null, options, null, FILES.getJavaFileObjectsFromPaths(sources)).call()) {
+            throw new IllegalArgumentException(sources + " does not compile: " + messages);
         }
     }
 
@@ -118,7 +117,7 @@ final class MutantSource {
                 if (loaded != null) {
                     return loaded;
                 }
-                return name.startsWith(PACKAGE) ? findClass(name) : super.loadClass(name, resolve);
+                return name.startsWith(PACKAGE) && !name.equals(Hunt.class.getName()) ? findClass(name) : super.loadClass(name, resolve);
             }
         }
     }

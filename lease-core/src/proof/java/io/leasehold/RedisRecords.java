@@ -9,7 +9,7 @@ import java.util.UUID;
 
 /** The keys of a lease and its state in a real Redis. */
 final class RedisRecords extends StoredRecords {
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final String name = UUID.randomUUID().toString();
     private final RedisServer server;

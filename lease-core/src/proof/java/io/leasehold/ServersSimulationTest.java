@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The histories of {@link SimulationTest} with the shipped stores on Redis and on a stand-in for the API of Kubernetes. */
 @ExtendWith(QuietLog.class)
 @Tag("servers")
+@Tag("search")
 class ServersSimulationTest {
     private static final long RUNS_WITH_REDIS = 200;
     private static final long RUNS_WITH_KUBERNETES = 25;

@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.store.LeaseConfigurationException;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Random settings: they hold every relation, down to a term that can be held and renewed, or the setting is named. */
+@Tag("search")
 class SettingsFuzzTest {
     private static final List<String> SETTINGS =
             List.of("name", "holder-id", "ttl", "renew-interval", "drain-timeout", "retry-delay", "max-clock-skew");
@@ -46,7 +48,7 @@ class SettingsFuzzTest {
 
     @Test
     void everySettingsHoldTheirRelationsOrNameTheSetting() {
-        Fuzz.run("settings", seed -> {
+        Fuzz.run("settings", 10_000, seed -> {
             SplittableRandom random = new SplittableRandom(seed);
             try {
                 LeaseSettings settings = LeaseSettings.builder(random.nextInt(4) == 0 ? text(random) : "orders")

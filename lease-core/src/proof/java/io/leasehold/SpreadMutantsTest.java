@@ -1,9 +1,8 @@
 package io.leasehold;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import io.leasehold.partition.SpreadHunt;
 
 import io.leasehold.MutantSource.Edit;
-import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -15,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The rules of the partitions, each taken out: the search, the random histories or a test of the rule notices it. */
 @ExtendWith(QuietLog.class)
 @Tag("proof")
+@Tag("search")
 class SpreadMutantsTest {
     private record Changed(String name, Edit edit) {
         @Override
@@ -137,12 +137,6 @@ class SpreadMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void aRuleTakenOutIsMissed(Changed mutant) throws Exception {
-        try (URLClassLoader loader = MutantSource.load(List.of(mutant.edit), output)) {
-            Class<?> hunt = Class.forName("io.leasehold.partition.SpreadHunt", true, loader);
-            String found = (String) hunt.getMethod("hunt").invoke(null);
-            assertThat(found).as("what %s breaks", mutant).isNotEmpty();
-            System.out.println("Mutant " + mutant + ": "
-                    + found.lines().filter(line -> !line.isBlank()).findFirst().orElse(""));
-        }
+        Counterexamples.requireKilled(mutant.name, List.of(mutant.edit), output, SpreadHunt.class);
     }
 }

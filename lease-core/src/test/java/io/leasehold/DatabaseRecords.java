@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import java.time.Duration;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.store.ConditionalLeaseStore;
@@ -17,6 +18,9 @@ import org.h2.jdbcx.JdbcDataSource;
 /** The rows of a lease and its state in an H2 database of their own, which is in this process. */
 final class DatabaseRecords extends StoredRecords {
     private static final String NAME = "orders";
+
+    /** A statement that timed out on a busy machine would change the history of a seed. */
+    private static final JdbcStores.Options OPTIONS = new JdbcStores.Options("lease", "lease_state", Duration.ofMinutes(1), true);
 
     private final JdbcDataSource database = new JdbcDataSource();
     private final Connection person;
@@ -36,12 +40,12 @@ final class DatabaseRecords extends StoredRecords {
 
     @Override
     public ConditionalLeaseStore leases() {
-        return opened(new JdbcStores(database, JdbcStores.Options.DEFAULTS).lease(NAME));
+        return opened(new JdbcStores(database, OPTIONS).lease(NAME));
     }
 
     @Override
     public ConditionalStateStore states() {
-        return new JdbcStores(database, JdbcStores.Options.DEFAULTS).state(NAME);
+        return new JdbcStores(database, OPTIONS).state(NAME);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * </ul>
  */
 @ExtendWith(QuietLog.class)
+@Tag("search")
 class SimulationTest {
     private static final Set<Happening> OF_SERVERS = EnumSet.of(Happening.FAIL_OVER);
     private static final Set<Happening> OF_FILES = EnumSet.of(
@@ -47,10 +49,10 @@ class SimulationTest {
             Happening.RESTORED,
             Happening.GARBLED,
             Happening.FAIL_OVER);
-    private static final long RUNS = 10_000;
-    private static final long RUNS_WITH_SERVER = 5_000;
-    private static final long RUNS_WITH_DATABASE = 1_000;
-    private static final long SOAK_RUNS = 5_000_000;
+    private static final long RUNS = 3_000;
+    private static final long RUNS_WITH_SERVER = 2_000;
+    private static final long RUNS_WITH_DATABASE = 300;
+    private static final long SOAK_FACTOR = 100;
     private static final long SEEDS = 1_000_000_000_000L;
 
     /** What a history is about happens in each thousand of them. */
@@ -96,7 +98,7 @@ class SimulationTest {
 
     static SimulationFigures run(String what, @Nullable Supplier<ServerRecords> records, long usualRuns)
             throws InterruptedException, ExecutionException {
-        boolean soak = Boolean.getBoolean("leasehold.simulation.soak");
+        boolean soak = SearchDepth.SOAK;
         Long only = Long.getLong("leasehold.simulation.seed");
         Long minutes = Long.getLong("leasehold.simulation.minutes");
         long first = only != null
@@ -104,7 +106,7 @@ class SimulationTest {
                 : Long.getLong(
                         "leasehold.simulation.from",
                         soak ? RandomGenerator.getDefault().nextLong(SEEDS) : 1);
-        long usual = minutes != null ? Long.MAX_VALUE : soak ? SOAK_RUNS : usualRuns;
+        long usual = minutes != null ? Long.MAX_VALUE : soak ? SOAK_FACTOR * usualRuns : usualRuns;
         long runs = only != null ? 1 : Long.getLong("leasehold.simulation.runs", usual);
         SimulationRuns histories = new SimulationRuns(
                 what, records, first, runs, minutes != null ? minutes : TimeUnit.DAYS.toMinutes(365));

@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Fuzz;
@@ -24,6 +25,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Whatever is in a file: it is understood as what it says, or named and refused, and no older one is used in its place. */
+@Tag("search")
 class ContentsFuzzTest {
     private static final String LEASE =
             "{\"holder\":\"a\",\"claim\":\"c\",\"epoch\":7,\"sequence\":3,\"ttl\":\"PT30S\","
@@ -47,7 +49,7 @@ class ContentsFuzzTest {
 
     private static void fuzz(String what, String valid, Check check) {
         AtomicInteger accepted = new AtomicInteger();
-        Fuzz.run(what, seed -> {
+        Fuzz.run(what, 500, seed -> {
             byte[] contents = new FuzzedContents(new SplittableRandom(seed)).garbled(valid);
             if (check.accepts(contents)) {
                 accepted.incrementAndGet();

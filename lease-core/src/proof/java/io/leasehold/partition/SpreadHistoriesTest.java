@@ -1,5 +1,7 @@
 package io.leasehold.partition;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import io.leasehold.SearchDepth;
 import io.leasehold.QuietLog;
 import io.leasehold.partition.SpreadSearch.Beginning;
 import org.junit.jupiter.api.Tag;
@@ -10,16 +12,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** What {@link SpreadSearchTest} does, for longer, and then random histories with more disturbances. */
 @ExtendWith(QuietLog.class)
 @Tag("proof")
+@Tag("search")
 class SpreadHistoriesTest {
-    private static final int ROUNDS = Integer.getInteger("leasehold.partitions.rounds", 3);
+    private static final int ROUNDS = Integer.getInteger("leasehold.partitions.rounds", SearchDepth.of(3, 5));
     private static final int DISTURBANCES = Integer.getInteger("leasehold.partitions.disturbances", 2);
-    private static final int RANDOM = Integer.getInteger("leasehold.partitions.random", 3_000);
+    private static final int RANDOM = Integer.getInteger("leasehold.partitions.random", SearchDepth.of(1_000, 30_000));
     private static final int RANDOM_ROUNDS = 12;
 
     @ParameterizedTest
     @EnumSource
     void noHistoryGivesAPartitionTwoWorkersOrLosesACommit(Beginning beginning) {
         int histories = new SpreadSearch(beginning, ROUNDS, DISTURBANCES).all();
+        assertThat(histories).as("histories of the exhaustive search").isGreaterThan(10 * ROUNDS * DISTURBANCES);
         new SpreadSearch(beginning, RANDOM_ROUNDS, Integer.MAX_VALUE).some(RANDOM);
         System.out.println("Partitions, " + beginning + ": " + histories + " histories with up to " + DISTURBANCES
                 + " disturbances, and " + RANDOM + " random ones");

@@ -1,31 +1,62 @@
 package io.leasehold.partition;
 
+import io.leasehold.Hunt;
 import io.leasehold.partition.SpreadSearch.Beginning;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 
-/** Looks for a violation in the code that it is loaded with. */
-public final class SpreadHunt {
-    private SpreadHunt() {}
+/** Looks for a violation of the partitions' rules, cheapest trials first. A counterexample is the name of a trial. */
+public final class SpreadHunt implements Hunt {
+    private interface Trial {
+        void run() throws InterruptedException;
+    }
 
-    /** Returns what is found; empty for nothing. */
-    public static String hunt() throws InterruptedException {
+    private final Map<String, Trial> trials = new LinkedHashMap<>();
+
+    public SpreadHunt() {
+        addSeeds(6, 0, 50);
+        trials.put("SpreadTest, later turn", () -> new SpreadTest().workStopsWhereAnotherInstanceHasALaterTurn());
+        for (boolean adds : new boolean[] {true, false}) {
+            trials.put("UnsettledTest, " + (adds ? "add" : "settle"), () -> new UnsettledTest().aTurnIsAddedAndSettledWhenTheCommitsBeforeAreOverAndNoOtherWaitsForThat(adds));
+        }
+        trials.put("GateTest", () -> new GateTest().closingWaitsForWhatIsInsideAndLetsNothingElseIn());
+        trials.put("LeaseSeatTest", () -> new LeaseSeatTest().aStateIsNotReadWhileAnotherInstanceOpensIt());
+        for (Beginning beginning : Beginning.values()) {
+            trials.put(beginning + ", one disturbance", () -> new SpreadSearch(beginning, 3, 1).all());
+        }
+        addSeeds(6, 50, 2_000);
+        addSeeds(25, 0, 4_000);
+        for (int i = 0; i < 50; i++) {
+            int seed = i;
+            trials.put("SpreadTest, seed " + seed, () -> SpreadTest.runLongHistory(seed));
+        }
+    }
+
+    private void addSeeds(int rounds, int from, int to) {
+        for (int i = from; i < to; i++) {
+            int seed = i;
+            for (Beginning beginning : Beginning.values()) {
+                trials.put(beginning + ", " + rounds + " rounds, seed " + seed, () -> new SpreadSearch(beginning, rounds, Integer.MAX_VALUE).one(seed));
+            }
+        }
+    }
+
+    @Override
+    public Optional<String> search() {
+        return trials.keySet().stream().filter(name -> replay(name).isPresent()).findFirst();
+    }
+
+    @Override
+    public Optional<String> replay(String name) {
         try {
-            for (Beginning beginning : Beginning.values()) {
-                int unused = new SpreadSearch(beginning, 3, 1).all();
-            }
-            new SpreadTest().workStopsWhereAnotherInstanceHasALaterTurn();
-            for (boolean adds : new boolean[] {true, false}) {
-                new UnsettledTest().aTurnIsAddedAndSettledWhenTheCommitsBeforeAreOverAndNoOtherWaitsForThat(adds);
-            }
-            new GateTest().closingWaitsForWhatIsInsideAndLetsNothingElseIn();
-            new LeaseSeatTest().aStateIsNotReadWhileAnotherInstanceOpensIt();
-            for (Beginning beginning : Beginning.values()) {
-                new SpreadSearch(beginning, 6, Integer.MAX_VALUE).some(2000);
-                new SpreadSearch(beginning, 25, Integer.MAX_VALUE).some(4000);
-            }
-            new SpreadTest().noPartitionEverHasTwoWorkersOrLosesACommit();
-            return "";
+            trials.getOrDefault(name, () -> {}).run();
+            return Optional.empty();
         } catch (AssertionError e) {
-            return String.valueOf(e.getMessage());
+            return Optional.of(String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
         }
     }
 }

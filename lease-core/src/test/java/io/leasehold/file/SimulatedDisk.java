@@ -43,7 +43,8 @@ public final class SimulatedDisk {
     }
 
     private static final class Folder extends Node {
-        private static final AtomicLong FOLDERS = new AtomicLong();
+        /** All identities have as many digits, so that the length of a record doesn't depend on earlier histories. */
+        private static final AtomicLong FOLDERS = new AtomicLong(1_000_000_000_000L);
 
         private final long identity = FOLDERS.incrementAndGet();
         private Map<String, Node> now = new LinkedHashMap<>();

@@ -102,10 +102,15 @@ final class SpreadSearch implements Choices {
     /** Some histories at random, which differ in any number of places. */
     void some(int histories) {
         for (int seed = 0; seed < histories; seed++) {
-            first = Choices.random(seed, TROUBLE);
-            path.clear();
-            run();
+            one(seed);
         }
+    }
+
+    /** The random history of one seed. */
+    void one(int seed) {
+        first = Choices.random(seed, TROUBLE);
+        path.clear();
+        run();
     }
 
     /** Lets one history happen again. */

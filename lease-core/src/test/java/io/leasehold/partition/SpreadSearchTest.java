@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.QuietLog;
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** {@code -Dleasehold.partitions.choices} repeats one history, as a violation prints it. */
 @ExtendWith(QuietLog.class)
+@Tag("search")
 class SpreadSearchTest {
     @ParameterizedTest
     @EnumSource

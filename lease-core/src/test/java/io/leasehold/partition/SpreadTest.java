@@ -1,5 +1,7 @@
 package io.leasehold.partition;
 
+import io.leasehold.SearchDepth;
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.QuietLog;
@@ -12,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each partition has one worker, and each instance its share. */
 @ExtendWith(QuietLog.class)
+@Tag("search")
 class SpreadTest {
     private static final int ENOUGH = 80;
 
@@ -142,7 +145,12 @@ class SpreadTest {
     /** Whatever fails and freezes: the handler in the simulation refuses a second worker, a lost commit, and an old epoch. */
     @Test
     void noPartitionEverHasTwoWorkersOrLosesACommit() {
-        for (int seed = 0; seed < 50; seed++) {
+        for (int seed = 0; seed < SearchDepth.of(15, 500); seed++) {
+            runLongHistory(seed);
+        }
+    }
+
+    static void runLongHistory(int seed) {
             SpreadWorld world = new SpreadWorld(SpreadWorld.Choices.random(seed, 0.1), 12);
             SpreadWorld.Instance unused = world.join(1);
             world.rounds(150);
@@ -155,7 +163,6 @@ class SpreadTest {
             assertThat(shares.get(shares.size() - 1) - shares.get(0))
                     .as("seed %d: %s", seed, shares)
                     .isLessThanOrEqualTo(1);
-        }
     }
 
     /** The handler would refuse a second worker. */

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -40,6 +41,7 @@ import org.springframework.core.io.support.SpringFactoriesLoader;
  * -Dleasehold.fuzz.seconds} sets; {@code -Dleasehold.fuzz.seed} sets the order.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
+@Tag("search")
 class ConfigurationFuzzTest {
     private static final int SECONDS = 15;
 

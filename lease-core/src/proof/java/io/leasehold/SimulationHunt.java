@@ -1,0 +1,42 @@
+package io.leasehold;
+
+import io.leasehold.Mutant.Stores;
+import io.leasehold.SimulationChecks.Rule;
+import io.leasehold.SimulationChecks.Violation;
+import java.util.Optional;
+import java.util.stream.LongStream;
+
+/** Looks for the violation of one rule in random histories. A counterexample is a seed. */
+public final class SimulationHunt implements Hunt {
+    private static final int SEEDS = 50_000;
+
+    private final Stores stores;
+    private final Rule rule;
+
+    public SimulationHunt(String stores, String rule) {
+        this.stores = Stores.valueOf(stores);
+        this.rule = Rule.valueOf(rule);
+    }
+
+    @Override
+    public Optional<String> search() {
+        try (SimulatedTasks tasks = new SimulatedTasks()) {
+            return LongStream.rangeClosed(1, SEEDS)
+                    .filter(seed -> run(seed, tasks).isPresent())
+                    .mapToObj(String::valueOf)
+                    .findFirst();
+        }
+    }
+
+    @Override
+    public Optional<String> replay(String seed) {
+        try (SimulatedTasks tasks = new SimulatedTasks()) {
+            return run(Long.parseLong(seed), tasks).map(Violation::toString);
+        }
+    }
+
+    private Optional<Violation> run(long seed, SimulatedTasks tasks) {
+        return Optional.ofNullable(new Simulation(seed, stores.records(), tasks, new SimulationFigures()).run())
+                .filter(violation -> violation.rule() == rule);
+    }
+}
