@@ -8,7 +8,8 @@ import java.util.stream.LongStream;
 
 /** Looks for the violation of one rule in random histories. A counterexample is a seed. */
 public final class SimulationHunt implements Hunt {
-    private static final int SEEDS = 50_000;
+    /** Only about one seed in 40,000 kills the hardest mutants, and a change of the code can give every seed a new history. */
+    private static final int SEEDS = 500_000;
 
     private final Stores stores;
     private final Rule rule;

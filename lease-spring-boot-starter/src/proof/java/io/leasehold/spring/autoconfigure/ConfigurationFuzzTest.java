@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import java.util.Comparator;
 import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -10,7 +11,6 @@ import io.leasehold.LeaseStatus.Phase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -37,13 +37,13 @@ import org.springframework.core.io.support.SpringFactoriesLoader;
 
 /**
  * Every property with values that nobody should write: the application works, or tells which property is wrong, and touches no
- * file outside of the configured directory. The pairs are tried in random order for some seconds, which {@code
- * -Dleasehold.fuzz.seconds} sets; {@code -Dleasehold.fuzz.seed} sets the order.
+ * file outside of the configured directory. A build tries a few values for each property, and the profile {@code soak} tries all.
+ * {@code -Dleasehold.fuzz.seconds} continues until that time has passed; {@code -Dleasehold.fuzz.seed} sets the order.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
 @Tag("search")
 class ConfigurationFuzzTest {
-    private static final int SECONDS = 15;
+    private static final int VALUES_PER_PROPERTY = 3;
 
     /** What a person may have to look for in the message in place of the property: the other side of a broken relation. */
     private static final Map<String, String> RELATED =
@@ -154,6 +154,10 @@ class ConfigurationFuzzTest {
     Path temporary;
 
     private record Pair(String property, String value) {
+        boolean namesTheRoot() {
+            return property.endsWith(".path") && (value.startsWith("/") || value.startsWith("../".repeat(4)));
+        }
+
         @Override
         public String toString() {
             String start = value.substring(0, Math.min(60, value.length()));
@@ -168,10 +172,9 @@ class ConfigurationFuzzTest {
     void everyValueWorksOrItsPropertyIsNamed() {
         long seed = Long.getLong("leasehold.fuzz.seed", 1);
         long untilNs =
-                System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", SECONDS));
-        List<Pair> pairs = new ArrayList<>();
-        PROPERTIES.forEach(property -> VALUES.forEach(value -> pairs.add(new Pair(property, value))));
-        Collections.shuffle(pairs, new Random(seed));
+                System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", 0));
+        List<Pair> pairs = pairs(seed);
+        int least = Boolean.getBoolean("leasehold.soak") ? pairs.size() : VALUES_PER_PROPERTY * PROPERTIES.size();
         List<String> faults = new ArrayList<>();
         int tried = 0;
         for (Pair pair : pairs) {
@@ -181,12 +184,26 @@ class ConfigurationFuzzTest {
                 faults.add(pair + ": " + e);
             }
             tried++;
-            if (System.nanoTime() - untilNs > 0) {
+            if (tried >= least && System.nanoTime() - untilNs >= 0) {
                 break;
             }
         }
         System.out.println("Fuzz: properties, order " + seed + ", " + tried + " of " + pairs.size());
         assertThat(faults).isEmpty();
+    }
+
+    /** The first rounds spread all values over the properties. Paths outside the test's directory come last. */
+    private static List<Pair> pairs(long seed) {
+        List<String> values = new ArrayList<>(VALUES);
+        Collections.shuffle(values, new Random(seed));
+        List<Pair> pairs = new ArrayList<>();
+        for (int round = 0; round < values.size(); round++) {
+            for (int i = 0; i < PROPERTIES.size(); i++) {
+                pairs.add(new Pair(PROPERTIES.get(i), values.get((i * VALUES_PER_PROPERTY + round) % values.size())));
+            }
+        }
+        pairs.sort(Comparator.comparing(Pair::namesTheRoot));
+        return pairs;
     }
 
     private void tryOut(Pair pair, Path base) throws IOException {
@@ -236,9 +253,9 @@ class ConfigurationFuzzTest {
         Throwable failure = context.getStartupFailure();
         if (failure == null) {
             context.getBeansOfType(LeaderLease.class).values().forEach(lease -> {
-                await().atMost(Duration.ofSeconds(20)).until(() -> lease.isHeld() || tellsOfADirectory(lease.status()));
+                await().until(() -> lease.isHeld() || tellsOfADirectory(lease.status()));
                 lease.close();
-                await().atMost(Duration.ofMinutes(1)).until(() -> lease.status().phase() == Phase.CLOSED);
+                await().until(() -> lease.status().phase() == Phase.CLOSED);
             });
             return;
         }
