@@ -23,7 +23,8 @@ final class Counterexamples {
      *
      * @param arguments of the hunt's only constructor
      */
-    static void requireKilled(String name, List<Edit> edits, Path output, Class<? extends Hunt> type, String... arguments)
+    static void requireKilled(
+            String name, List<Edit> edits, Path output, Class<? extends Hunt> type, String... arguments)
             throws IOException, ReflectiveOperationException {
         try (URLClassLoader loader = MutantSource.load(edits, output)) {
             Hunt mutant = create(loader.loadClass(type.getName()), arguments);
@@ -38,7 +39,8 @@ final class Counterexamples {
             assertThat(create(type, arguments).replay(counterexample))
                     .as("the shipped code with %s", counterexample)
                     .isEmpty();
-            System.out.println("Mutant " + name + ": " + violation.get().strip().lines().findFirst().orElse(""));
+            System.out.println("Mutant " + name + ": "
+                    + violation.get().strip().lines().findFirst().orElse(""));
         }
     }
 

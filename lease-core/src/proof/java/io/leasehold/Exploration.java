@@ -1,6 +1,5 @@
 package io.leasehold;
 
-import java.util.function.IntPredicate;
 import io.leasehold.Explorer.Successor;
 import io.leasehold.SimulationChecks.Rule;
 import io.leasehold.SimulationChecks.Violation;
@@ -12,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**

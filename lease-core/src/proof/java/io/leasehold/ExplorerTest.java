@@ -1,17 +1,17 @@
 package io.leasehold;
 
-import io.leasehold.SimulationChecks.Rule;
-import java.util.EnumSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.leasehold.Exploration.Result;
+import io.leasehold.SimulationChecks.Rule;
 import io.leasehold.SimulationChecks.Violation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("proof")
 @Tag("search")
 class ExplorerTest {
-    private static final int STATES = Integer.getInteger("leasehold.explorer.states", SearchDepth.of(50_000, 2_000_000));
+    private static final int STATES =
+            Integer.getInteger("leasehold.explorer.states", SearchDepth.of(50_000, 2_000_000));
 
     @Test
     void everyRuleHoldsInEveryHistory() throws IOException {
@@ -49,14 +50,16 @@ class ExplorerTest {
             begun += result.complete() >= 0 ? 1 : 0;
         }
         System.out.println("Explorer: " + states + " states in " + worlds.size() + " worlds");
-            assertThat(handedOver).as("worlds with a takeover").isGreaterThan(worlds.size() / 2);
-            assertThat(begun).as("worlds with every history without a pause").isGreaterThan(worlds.size() / 2);
+        assertThat(handedOver).as("worlds with a takeover").isGreaterThan(worlds.size() / 2);
+        assertThat(begun).as("worlds with every history without a pause").isGreaterThan(worlds.size() / 2);
     }
 
     private static Result explore(ExplorerWorld world, Duration time) {
         Exploration exploration = new Exploration(world);
         long endNs = System.nanoTime() + time.toNanos();
-        Result result = exploration.search(states -> states >= STATES && (states >= Exploration.MOST_STATES || System.nanoTime() - endNs >= 0), EnumSet.allOf(Rule.class));
+        Result result = exploration.search(
+                states -> states >= STATES && (states >= Exploration.MOST_STATES || System.nanoTime() - endNs >= 0),
+                EnumSet.allOf(Rule.class));
         Violation violation = result.violation();
         if (violation != null) {
             fail(violation + "\n" + world + "\n" + String.join("\n", result.schedule()));

@@ -20,8 +20,7 @@ public final class Fuzz {
     public static void run(String what, int seeds, Trial trial) {
         int last = SearchDepth.of(seeds, SOAK_FACTOR * seeds);
         Long only = Long.getLong("leasehold.fuzz.seed");
-        long untilNs =
-                System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", 0));
+        long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", 0));
         long seed = only != null ? only : 1;
         do {
             try {

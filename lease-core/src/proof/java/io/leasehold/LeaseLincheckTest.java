@@ -107,7 +107,7 @@ public class LeaseLincheckTest {
                 .actorsBefore(2)
                 .actorsAfter(2)
                 .iterations(SearchDepth.of(12, 50))
-                .invocationsPerIteration(SearchDepth.of(50, 500))
+                .invocationsPerIteration(SearchDepth.of(150, 500))
                 .minimizeFailedScenario(false)
                 .sequentialSpecification(OneTerm.class)
                 .check(LeaseLincheckTest.class);

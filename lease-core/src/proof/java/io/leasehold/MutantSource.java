@@ -1,6 +1,5 @@
 package io.leasehold;
 
-import javax.tools.StandardLocation;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -20,13 +19,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
+import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
 /** The shipped code with one place in its source changed, compiled and loaded beside it. */
 final class MutantSource {
     private static final Path SOURCES = Path.of("src", "main", "java", "io", "leasehold");
     private static final String PACKAGE = "io.leasehold.";
-    private static final JavaCompiler COMPILER = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "the tests need a JDK, not only a JRE");
+    private static final JavaCompiler COMPILER =
+            Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "the tests need a JDK, not only a JRE");
 
     /** Stays open, so that the jars of the class path are indexed once for all mutants. */
     private static final StandardJavaFileManager FILES = COMPILER.getStandardFileManager(null, null, null);
@@ -87,7 +88,8 @@ final class MutantSource {
         StringWriter messages = new StringWriter();
         FILES.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
         List<String> options = List.of("-proc:none", "-parameters", "-nowarn");
-        if (!COMPILER.getTask(messages, FILES, null, options, null, FILES.getJavaFileObjectsFromPaths(sources)).call()) {
+        if (!COMPILER.getTask(messages, FILES, null, options, null, FILES.getJavaFileObjectsFromPaths(sources))
+                .call()) {
             throw new IllegalArgumentException(sources + " does not compile: " + messages);
         }
     }
@@ -117,7 +119,9 @@ final class MutantSource {
                 if (loaded != null) {
                     return loaded;
                 }
-                return name.startsWith(PACKAGE) && !name.equals(Hunt.class.getName()) ? findClass(name) : super.loadClass(name, resolve);
+                return name.startsWith(PACKAGE) && !name.equals(Hunt.class.getName())
+                        ? findClass(name)
+                        : super.loadClass(name, resolve);
             }
         }
     }

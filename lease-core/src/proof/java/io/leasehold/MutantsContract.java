@@ -1,6 +1,5 @@
 package io.leasehold;
 
-
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +35,12 @@ abstract class MutantsContract {
     @MethodSource("mutants")
     void aRuleTakenOutIsMissed(Mutant mutant) throws Exception {
         String world = mutant.world();
-        Counterexamples.requireKilled(mutant.name(), mutant.edits(), output, world == null ? SimulationHunt.class : ExplorerHunt.class, world == null ? mutant.stores().name() : world, mutant.broken().name());
+        Counterexamples.requireKilled(
+                mutant.name(),
+                mutant.edits(),
+                output,
+                world == null ? SimulationHunt.class : ExplorerHunt.class,
+                world == null ? mutant.stores().name() : world,
+                mutant.broken().name());
     }
 }

@@ -1,6 +1,5 @@
 package io.leasehold;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.store.LeaseConfigurationException;
@@ -8,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random settings: they hold every relation, down to a term that can be held and renewed, or the setting is named. */

@@ -1,8 +1,7 @@
 package io.leasehold;
 
-import io.leasehold.partition.SpreadHunt;
-
 import io.leasehold.MutantSource.Edit;
+import io.leasehold.partition.SpreadHunt;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

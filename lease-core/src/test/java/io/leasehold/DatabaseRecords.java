@@ -1,6 +1,5 @@
 package io.leasehold;
 
-import java.time.Duration;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.store.ConditionalLeaseStore;
@@ -11,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
 import org.h2.jdbcx.JdbcDataSource;
@@ -20,7 +20,8 @@ final class DatabaseRecords extends StoredRecords {
     private static final String NAME = "orders";
 
     /** A statement that timed out on a busy machine would change the history of a seed. */
-    private static final JdbcStores.Options OPTIONS = new JdbcStores.Options("lease", "lease_state", Duration.ofMinutes(1), true);
+    private static final JdbcStores.Options OPTIONS =
+            new JdbcStores.Options("lease", "lease_state", Duration.ofMinutes(1), true);
 
     private final JdbcDataSource database = new JdbcDataSource();
     private final Connection person;

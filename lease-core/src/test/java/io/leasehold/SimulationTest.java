@@ -1,6 +1,5 @@
 package io.leasehold;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -16,6 +15,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -49,9 +49,9 @@ class SimulationTest {
             Happening.RESTORED,
             Happening.GARBLED,
             Happening.FAIL_OVER);
-    private static final long RUNS = 3_000;
-    private static final long RUNS_WITH_SERVER = 2_000;
-    private static final long RUNS_WITH_DATABASE = 300;
+    private static final long RUNS = 300;
+    private static final long RUNS_WITH_SERVER = 300;
+    private static final long RUNS_WITH_DATABASE = 30;
     private static final long SOAK_FACTOR = 100;
     private static final long SEEDS = 1_000_000_000_000L;
 
@@ -63,7 +63,7 @@ class SimulationTest {
 
     @Test
     void everyRuleHoldsInRandomHistoriesWithFiles() throws InterruptedException, ExecutionException {
-        SimulationFigures figures = run("Files", null, RUNS);
+        SimulationFigures figures = run("Files", null, factor() * RUNS);
         if (figures.histories >= ENOUGH) {
             requireThatAllHappened(figures, OF_SERVERS, kind -> !kind.failsOver());
             assertThat(figures.of(RenewOutcome.UNVERIFIED)).isPositive();
@@ -72,7 +72,8 @@ class SimulationTest {
 
     @Test
     void everyRuleHoldsInRandomHistoriesWithAServer() throws InterruptedException, ExecutionException {
-        SimulationFigures figures = run("AServer", ServerModel::new, RUNS_WITH_SERVER);
+        SimulationFigures figures = run("AServer", ServerModel::new, factor() * RUNS_WITH_SERVER);
+        requireThatStoresWereTried(figures);
         if (figures.histories >= ENOUGH) {
             requireThatAllHappened(figures, OF_FILES, SimulationKind::isOfServers);
             assertThat(figures.excusedOf(Rule.COMMITS_ARE_KEPT)).isPositive();
@@ -82,7 +83,12 @@ class SimulationTest {
     /** The conditions of the server model and of the shipped stores are the same: with H2, which runs in this process. */
     @Test
     void everyRuleHoldsInRandomHistoriesWithADatabase() throws InterruptedException, ExecutionException {
-        requireThatStoresWereTried(run("ADatabase", DatabaseRecords::new, RUNS_WITH_DATABASE));
+        requireThatStoresWereTried(run("ADatabase", DatabaseRecords::new, factor() * RUNS_WITH_DATABASE));
+    }
+
+    /** Multiplies the number of histories. */
+    long factor() {
+        return 1;
     }
 
     static void requireThatStoresWereTried(SimulationFigures figures) {

@@ -1,8 +1,9 @@
 package io.leasehold.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.leasehold.SearchDepth;
+
 import io.leasehold.QuietLog;
+import io.leasehold.SearchDepth;
 import io.leasehold.partition.SpreadSearch.Beginning;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;

@@ -18,7 +18,10 @@ public final class SpreadHunt implements Hunt {
         addSeeds(6, 0, 50);
         trials.put("SpreadTest, later turn", () -> new SpreadTest().workStopsWhereAnotherInstanceHasALaterTurn());
         for (boolean adds : new boolean[] {true, false}) {
-            trials.put("UnsettledTest, " + (adds ? "add" : "settle"), () -> new UnsettledTest().aTurnIsAddedAndSettledWhenTheCommitsBeforeAreOverAndNoOtherWaitsForThat(adds));
+            trials.put(
+                    "UnsettledTest, " + (adds ? "add" : "settle"),
+                    () -> new UnsettledTest()
+                            .aTurnIsAddedAndSettledWhenTheCommitsBeforeAreOverAndNoOtherWaitsForThat(adds));
         }
         trials.put("GateTest", () -> new GateTest().closingWaitsForWhatIsInsideAndLetsNothingElseIn());
         trials.put("LeaseSeatTest", () -> new LeaseSeatTest().aStateIsNotReadWhileAnotherInstanceOpensIt());
@@ -26,18 +29,21 @@ public final class SpreadHunt implements Hunt {
             trials.put(beginning + ", one disturbance", () -> new SpreadSearch(beginning, 3, 1).all());
         }
         addSeeds(6, 50, 2_000);
-        addSeeds(25, 0, 4_000);
-        for (int i = 0; i < 50; i++) {
+
+        for (int i = 0; i < 300; i++) {
             int seed = i;
             trials.put("SpreadTest, seed " + seed, () -> SpreadTest.runLongHistory(seed));
         }
+        addSeeds(25, 0, 8_000);
     }
 
     private void addSeeds(int rounds, int from, int to) {
         for (int i = from; i < to; i++) {
             int seed = i;
             for (Beginning beginning : Beginning.values()) {
-                trials.put(beginning + ", " + rounds + " rounds, seed " + seed, () -> new SpreadSearch(beginning, rounds, Integer.MAX_VALUE).one(seed));
+                trials.put(
+                        beginning + ", " + rounds + " rounds, seed " + seed,
+                        () -> new SpreadSearch(beginning, rounds, Integer.MAX_VALUE).one(seed));
             }
         }
     }

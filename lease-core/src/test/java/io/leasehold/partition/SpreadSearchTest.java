@@ -1,10 +1,10 @@
 package io.leasehold.partition;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.QuietLog;
 import io.leasehold.partition.SpreadSearch.Beginning;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -21,7 +21,12 @@ class SpreadSearchTest {
             SpreadSearch.repeat(choices);
             return;
         }
-        int histories = new SpreadSearch(beginning, 5, 1).all() + new SpreadSearch(beginning, 1, 2).all();
+        int histories = new SpreadSearch(beginning, 5, 1).all();
+        // SpreadHistoriesTest covers two disturbances after the longest beginning.
+        if (beginning != Beginning.A_PARTITION_IS_ABOUT_TO_COME_BACK) {
+            histories += new SpreadSearch(beginning, 1, 2).all();
+        }
+        System.out.println("Partitions, " + beginning + ": " + histories + " histories");
         assertThat(histories).isGreaterThan(200);
     }
 }

@@ -1,12 +1,12 @@
 package io.leasehold.partition;
 
-import io.leasehold.SearchDepth;
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.QuietLog;
+import io.leasehold.SearchDepth;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,24 +145,24 @@ class SpreadTest {
     /** Whatever fails and freezes: the handler in the simulation refuses a second worker, a lost commit, and an old epoch. */
     @Test
     void noPartitionEverHasTwoWorkersOrLosesACommit() {
-        for (int seed = 0; seed < SearchDepth.of(15, 500); seed++) {
+        for (int seed = 0; seed < SearchDepth.of(20, 500); seed++) {
             runLongHistory(seed);
         }
     }
 
     static void runLongHistory(int seed) {
-            SpreadWorld world = new SpreadWorld(SpreadWorld.Choices.random(seed, 0.1), 12);
-            SpreadWorld.Instance unused = world.join(1);
-            world.rounds(150);
-            world.calmDown();
-            world.rounds(150);
-            List<Integer> shares = world.shares();
-            assertThat(shares.stream().mapToInt(Integer::intValue).sum())
-                    .as("seed %d: %s", seed, shares)
-                    .isEqualTo(12);
-            assertThat(shares.get(shares.size() - 1) - shares.get(0))
-                    .as("seed %d: %s", seed, shares)
-                    .isLessThanOrEqualTo(1);
+        SpreadWorld world = new SpreadWorld(SpreadWorld.Choices.random(seed, 0.1), 12);
+        SpreadWorld.Instance unused = world.join(1);
+        world.rounds(150);
+        world.calmDown();
+        world.rounds(150);
+        List<Integer> shares = world.shares();
+        assertThat(shares.stream().mapToInt(Integer::intValue).sum())
+                .as("seed %d: %s", seed, shares)
+                .isEqualTo(12);
+        assertThat(shares.get(shares.size() - 1) - shares.get(0))
+                .as("seed %d: %s", seed, shares)
+                .isLessThanOrEqualTo(1);
     }
 
     /** The handler would refuse a second worker. */

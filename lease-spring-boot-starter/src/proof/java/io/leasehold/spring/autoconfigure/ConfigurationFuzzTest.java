@@ -1,7 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import java.util.Comparator;
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +22,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
@@ -171,8 +171,7 @@ class ConfigurationFuzzTest {
     @Test
     void everyValueWorksOrItsPropertyIsNamed() {
         long seed = Long.getLong("leasehold.fuzz.seed", 1);
-        long untilNs =
-                System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", 0));
+        long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(Integer.getInteger("leasehold.fuzz.seconds", 0));
         List<Pair> pairs = pairs(seed);
         int least = Boolean.getBoolean("leasehold.soak") ? pairs.size() : VALUES_PER_PROPERTY * PROPERTIES.size();
         List<String> faults = new ArrayList<>();
