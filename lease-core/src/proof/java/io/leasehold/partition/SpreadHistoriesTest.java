@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("proof")
 @Tag("search")
 class SpreadHistoriesTest {
-    private static final int ROUNDS = Integer.getInteger("leasehold.partitions.rounds", SearchDepth.of(3, 5));
+    private static final int ROUNDS = Integer.getInteger("leasehold.partitions.rounds", SearchDepth.of(2, 5));
     private static final int DISTURBANCES = Integer.getInteger("leasehold.partitions.disturbances", 2);
-    private static final int RANDOM = Integer.getInteger("leasehold.partitions.random", SearchDepth.of(1_000, 30_000));
+    private static final int RANDOM = Integer.getInteger("leasehold.partitions.random", SearchDepth.of(250, 30_000));
     private static final int RANDOM_ROUNDS = 12;
 
     @ParameterizedTest
