@@ -46,8 +46,15 @@ class ConfigurationFuzzTest {
     private static final int VALUES_PER_PROPERTY = 3;
 
     /** What a person may have to look for in the message in place of the property: the other side of a broken relation. */
-    private static final Map<String, String> RELATED =
-            Map.of("ttl", "renew-interval", "renew-interval", "retry-delay", "drain-timeout", "renew-interval");
+    private static final Map<String, String> RELATED = Map.of(
+            "ttl",
+            "renew-interval",
+            "renew-interval",
+            "retry-delay",
+            "drain-timeout",
+            "renew-interval",
+            "create",
+            "file.path");
 
     private static final List<String> PROPERTIES = List.of(
             "lease.enabled",
