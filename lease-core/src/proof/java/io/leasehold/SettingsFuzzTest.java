@@ -7,9 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random settings: they hold every relation, down to a term that can be held and renewed, or the setting is named. */
+@Tag("search")
 class SettingsFuzzTest {
     private static final List<String> SETTINGS =
             List.of("name", "holder-id", "ttl", "renew-interval", "drain-timeout", "retry-delay", "max-clock-skew");
@@ -46,7 +48,7 @@ class SettingsFuzzTest {
 
     @Test
     void everySettingsHoldTheirRelationsOrNameTheSetting() {
-        Fuzz.run("settings", seed -> {
+        Fuzz.run("settings", 10_000, seed -> {
             SplittableRandom random = new SplittableRandom(seed);
             try {
                 LeaseSettings settings = LeaseSettings.builder(random.nextInt(4) == 0 ? text(random) : "orders")

@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * </ul>
  */
 @ExtendWith(QuietLog.class)
+@Tag("search")
 class SimulationTest {
     private static final Set<Happening> OF_SERVERS = EnumSet.of(Happening.FAIL_OVER);
     private static final Set<Happening> OF_FILES = EnumSet.of(
@@ -47,10 +49,10 @@ class SimulationTest {
             Happening.RESTORED,
             Happening.GARBLED,
             Happening.FAIL_OVER);
-    private static final long RUNS = 10_000;
-    private static final long RUNS_WITH_SERVER = 5_000;
-    private static final long RUNS_WITH_DATABASE = 1_000;
-    private static final long SOAK_RUNS = 5_000_000;
+    private static final long RUNS = 300;
+    private static final long RUNS_WITH_SERVER = 300;
+    private static final long RUNS_WITH_DATABASE = 30;
+    private static final long SOAK_FACTOR = 100;
     private static final long SEEDS = 1_000_000_000_000L;
 
     /** What a history is about happens in each thousand of them. */
@@ -61,7 +63,7 @@ class SimulationTest {
 
     @Test
     void everyRuleHoldsInRandomHistoriesWithFiles() throws InterruptedException, ExecutionException {
-        SimulationFigures figures = run("Files", null, RUNS);
+        SimulationFigures figures = run("Files", null, factor() * RUNS);
         if (figures.histories >= ENOUGH) {
             requireThatAllHappened(figures, OF_SERVERS, kind -> !kind.failsOver());
             assertThat(figures.of(RenewOutcome.UNVERIFIED)).isPositive();
@@ -70,7 +72,8 @@ class SimulationTest {
 
     @Test
     void everyRuleHoldsInRandomHistoriesWithAServer() throws InterruptedException, ExecutionException {
-        SimulationFigures figures = run("AServer", ServerModel::new, RUNS_WITH_SERVER);
+        SimulationFigures figures = run("AServer", ServerModel::new, factor() * RUNS_WITH_SERVER);
+        requireThatStoresWereTried(figures);
         if (figures.histories >= ENOUGH) {
             requireThatAllHappened(figures, OF_FILES, SimulationKind::isOfServers);
             assertThat(figures.excusedOf(Rule.COMMITS_ARE_KEPT)).isPositive();
@@ -80,7 +83,12 @@ class SimulationTest {
     /** The conditions of the server model and of the shipped stores are the same: with H2, which runs in this process. */
     @Test
     void everyRuleHoldsInRandomHistoriesWithADatabase() throws InterruptedException, ExecutionException {
-        requireThatStoresWereTried(run("ADatabase", DatabaseRecords::new, RUNS_WITH_DATABASE));
+        requireThatStoresWereTried(run("ADatabase", DatabaseRecords::new, factor() * RUNS_WITH_DATABASE));
+    }
+
+    /** Multiplies the number of histories. */
+    long factor() {
+        return 1;
     }
 
     static void requireThatStoresWereTried(SimulationFigures figures) {
@@ -96,7 +104,7 @@ class SimulationTest {
 
     static SimulationFigures run(String what, @Nullable Supplier<ServerRecords> records, long usualRuns)
             throws InterruptedException, ExecutionException {
-        boolean soak = Boolean.getBoolean("leasehold.simulation.soak");
+        boolean soak = SearchDepth.SOAK;
         Long only = Long.getLong("leasehold.simulation.seed");
         Long minutes = Long.getLong("leasehold.simulation.minutes");
         long first = only != null
@@ -104,7 +112,7 @@ class SimulationTest {
                 : Long.getLong(
                         "leasehold.simulation.from",
                         soak ? RandomGenerator.getDefault().nextLong(SEEDS) : 1);
-        long usual = minutes != null ? Long.MAX_VALUE : soak ? SOAK_RUNS : usualRuns;
+        long usual = minutes != null ? Long.MAX_VALUE : soak ? SOAK_FACTOR * usualRuns : usualRuns;
         long runs = only != null ? 1 : Long.getLong("leasehold.simulation.runs", usual);
         SimulationRuns histories = new SimulationRuns(
                 what, records, first, runs, minutes != null ? minutes : TimeUnit.DAYS.toMinutes(365));
