@@ -1,9 +1,11 @@
 package io.leasehold;
 
+import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,12 +34,14 @@ final class Backlog implements LeaseListener {
 
     private void work(Lease lease) {
         long next = Long.parseLong(lease.state().get("orders").orElse("0"));
-        while (lease.isHeld()) {
+        while (!lease.isSurrendering()) {
+            // Leaves the lease idle between items, so that the test can move the clock.
+            LockSupport.parkNanos(10_000_000);
             next++;
             try {
                 lease.state().commit("orders", Long.toString(next));
                 done(lease.epoch(), next);
-            } catch (StateStoreException | NotHolderException e) {
+            } catch (StateStoreException | StateFenceException | NotHolderException e) {
                 // The outcome is unknown: this number is never used again.
             }
         }

@@ -19,31 +19,29 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What each call of a store on a server promises while replies are lost and requests arrive late, and with it every term. */
 public abstract class NetworkFaultsContract extends NetworkTermsContract {
     private static final String LEASE = "lease-1";
 
-    @Test
-    @EnabledIfSystemProperty(named = "leasehold.figures", matches = "true")
-    void figures() throws Exception {
-        Duration patient = Duration.ofSeconds(2);
-        try (Handle first = newHandle(serverPort(), patient);
-                Handle second = newHandle(serverPort(), patient)) {
-            StoreFigures.print(getClass().getSimpleName(), first, second);
-        }
-    }
+    /** Only for tests of the timeout. Their other calls are repeated, because a slow machine can exceed it. */
+    private static final Duration SHORT_CALL = Duration.ofMillis(500);
+
+    private Future<Void> lateRequest = new CompletableFuture<>();
 
     /** Runs a call whose request waits in the proxy, and returns what the caller was told. */
     private Throwable delayed(ThrowingCallable call) throws Exception {
-        proxy.holdRequests();
+        proxy.holdNextRequest(name());
         CompletableFuture<Throwable> told = CompletableFuture.supplyAsync(() -> catchThrowable(call));
         await().until(proxy::holdsRequests);
-        return told.get(30, TimeUnit.SECONDS);
+        lateRequest = proxy.disconnectHeldClient();
+        return told.get(1, TimeUnit.MINUTES);
     }
 
     @Test
@@ -80,11 +78,10 @@ public abstract class NetworkFaultsContract extends NetworkTermsContract {
     void aRenewAfterOneOfUnknownOutcomeIsConfirmed() throws Exception {
         LeaseRecord record = write(proxied.leases(), claim("a", 1));
         LeaseSnapshot own = proxied.leases().read();
-        proxy.swallowReplies();
         LeaseRecord unknown = renewed(record);
-        assertThatThrownBy(() -> proxied.leases().replace(own, unknown)).isInstanceOf(LeaseStoreException.class);
-        assertThat(proxy.repliesLost()).isPositive();
-        proxy.heal();
+        assertThat(delayed(() -> proxied.leases().replace(own, unknown))).isInstanceOf(LeaseStoreException.class);
+        proxy.deliver();
+        await().until(() -> unknown.equals(there()));
         await().ignoreExceptions()
                 .until(() -> proxied.leases().replace(own, renewed(unknown)) == WriteOutcome.CONFIRMED);
         assertThat(there()).isEqualTo(renewed(unknown));
@@ -161,8 +158,9 @@ public abstract class NetworkFaultsContract extends NetworkTermsContract {
         assertUnchanged(successors);
     }
 
-    private void assertUnchanged(LeaseRecord expected) {
-        await().during(Duration.ofMillis(300)).atMost(Duration.ofSeconds(5)).until(() -> expected.equals(there()));
+    private void assertUnchanged(LeaseRecord expected) throws LeaseStoreException {
+        await().until(lateRequest::isDone);
+        assertThat(there()).isEqualTo(expected);
     }
 
     @Test
@@ -201,28 +199,32 @@ public abstract class NetworkFaultsContract extends NetworkTermsContract {
     }
 
     private void assertUnchanged(Map<String, String> entries, long epoch) {
-        await().during(Duration.ofMillis(300))
-                .atMost(Duration.ofSeconds(5))
-                .until(() -> direct.states().snapshot().equals(entries)
-                        && direct.states().head().epoch() == epoch);
+        await().until(lateRequest::isDone);
+        assertThat(direct.states().snapshot()).isEqualTo(entries);
+        assertThat(direct.states().head().epoch()).isEqualTo(epoch);
     }
 
-    @Test
-    void anAnswerThatDripsEndsTheCallInItsTime() throws Exception {
-        write(direct.leases(), claim("a", 1));
-        StateSession session = proxied.states().open(1, "a", LEASE);
-        assertThat(proxied.leases().read().epoch()).isOne();
-        proxy.drip(Duration.ofMillis(500));
-        CompletableFuture<Throwable> read = CompletableFuture.supplyAsync(
-                () -> catchThrowable(() -> proxied.leases().read()));
-        CompletableFuture<Throwable> commit =
-                CompletableFuture.supplyAsync(() -> catchThrowable(() -> session.write(Map.of("orders", "1"))));
-        assertThat(read.get(6, TimeUnit.SECONDS)).isInstanceOf(LeaseStoreException.class);
-        assertThat(commit.get(6, TimeUnit.SECONDS)).isExactlyInstanceOf(StateStoreException.class);
-        proxy.heal();
-        await().ignoreExceptions().until(() -> proxied.leases().read().epoch() == 1);
-        await().ignoreExceptionsInstanceOf(StateStoreException.class)
-                .untilAsserted(() -> session.write(Map.of("orders", "2")));
-        assertThat(direct.states().snapshot()).isEqualTo(Map.of("orders", "2"));
+    @ParameterizedTest
+    @EnumSource
+    void aCallWithoutAWholeAnswerTimesOutAndLaterCallsWork(Stall stall) throws Exception {
+        LeaseRecord record = write(direct.leases(), claim("a", 1));
+        try (Handle hurried = newHandle(proxy.port(), SHORT_CALL)) {
+            StateSession session =
+                    await().ignoreExceptions().until(() -> hurried.states().open(1, "a", LEASE), Objects::nonNull);
+            LeaseSnapshot own = await().ignoreExceptions().until(hurried.leases()::read, Objects::nonNull);
+            stall(stall);
+            CompletableFuture<Throwable> renew = CompletableFuture.supplyAsync(
+                    () -> catchThrowable(() -> hurried.leases().replace(own, renewed(record))));
+            CompletableFuture<Throwable> commit =
+                    CompletableFuture.supplyAsync(() -> catchThrowable(() -> session.write(Map.of("orders", "1"))));
+            assertThat(renew.get(1, TimeUnit.MINUTES)).isInstanceOf(LeaseStoreException.class);
+            assertThat(commit.get(1, TimeUnit.MINUTES)).isExactlyInstanceOf(StateStoreException.class);
+            proxy.heal();
+            await().ignoreExceptions()
+                    .until(() -> hurried.leases().replace(own, renewed(renewed(record))) == WriteOutcome.CONFIRMED);
+            await().ignoreExceptionsInstanceOf(StateStoreException.class)
+                    .untilAsserted(() -> session.write(Map.of("orders", "2")));
+            assertThat(direct.states().snapshot()).isEqualTo(Map.of("orders", "2"));
+        }
     }
 }

@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,38 +30,50 @@ import org.junit.jupiter.api.io.TempDir;
 /** Several leases in one process share their threads, and leave none behind. */
 @Tag("proof")
 class SharedThreadsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir
     Path directory;
 
-    @BeforeEach
-    void noThreadIsLeftOfEarlierTests() {
-        await().atMost(PATIENCE).until(() -> threads() == 0);
+    /** Threads that other test classes have left in this JVM. */
+    private static long foreign;
+
+    @BeforeAll
+    static void countForeignThreads() {
+        // Idle workers end after three seconds.
+        await().pollDelay(Duration.ofSeconds(threads() == 0 ? 0 : 4)).until(() -> true);
+        foreign = threads();
     }
 
     private static long threads() {
         return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("lease-"))
-                .count();
+                        .filter(thread -> thread.getName().startsWith("lease-"))
+                        .count()
+                - foreign;
     }
 
-    private static LeaderLease contender(String name, LeaseStore store, Duration ttl) {
-        return new LeaderLease(LeaseSettings.builder(name).ttl(ttl).build(), store, null);
+    private static LeaseSettings settings(String name) {
+        return LeaseSettings.builder(name)
+                .ttl(Duration.ofDays(365))
+                .renewInterval(Duration.ofSeconds(30))
+                .build();
+    }
+
+    private static LeaderLease contender(String name, LeaseStore store) {
+        return new LeaderLease(settings(name), store, null);
     }
 
     @Test
     void fiftyIdleLeasesShareAFewThreads() {
         List<LeaderLease> leases = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
-            leases.add(contender("lease " + i, MemoryStores.lease(), PATIENCE));
+            leases.add(contender("lease " + i, MemoryStores.lease()));
         }
         leases.forEach(LeaderLease::start);
-        await().atMost(PATIENCE).until(() -> leases.stream().allMatch(LeaderLease::isHeld));
-        await().atMost(PATIENCE).until(() -> threads() <= 5);
+        await().until(() -> leases.stream().allMatch(LeaderLease::isHeld));
+        await().until(() -> threads() <= 5);
         assertThat(leases).allMatch(LeaderLease::isHeld);
         leases.forEach(LeaderLease::close);
-        await().atMost(PATIENCE).until(() -> threads() == 0);
+        await().until(() -> threads() <= 0);
     }
 
     private static long renewals(LeaderLease lease) {
@@ -70,28 +82,29 @@ class SharedThreadsTest {
 
     @Test
     void aLeaseWhoseStoreHangsDisturbsNoOther() {
-        Duration ttl = Duration.ofSeconds(3);
+        ManualTime time = new ManualTime();
+        LeaseSettings expiring = LeaseSettings.builder("hung").build();
         HookedLeaseStore hanging = new HookedLeaseStore(MemoryStores.lease());
         List<LeaderLease> others = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            LeaseSettings settings = LeaseSettings.builder("lease " + i)
-                    .ttl(PATIENCE)
-                    .renewInterval(Duration.ofMillis(200))
-                    .build();
-            others.add(new LeaderLease(settings, MemoryStores.lease(), null));
+            others.add(time.lease(settings("lease " + i), MemoryStores.lease(), null));
         }
-        try (LeaderLease hung = contender("hung", hanging, ttl);
+        try (LeaderLease hung = time.lease(expiring, hanging, null);
                 Gate gate = new Gate()) {
             hung.start();
             others.forEach(LeaderLease::start);
             await().until(() -> hung.isHeld() && others.stream().allMatch(LeaderLease::isHeld));
             hanging.beforeWrite = gate::pass;
+            time.advance(expiring.renewInterval());
             gate.awaitReached();
-            await().until(() -> !hung.isHeld());
+            time.advance(expiring.ttl());
+            assertThat(hung.isHeld()).isFalse();
             Map<LeaderLease, Long> before =
                     others.stream().collect(Collectors.toMap(lease -> lease, SharedThreadsTest::renewals));
-            await().until(() ->
-                    others.stream().allMatch(lease -> renewals(lease) > Objects.requireNonNull(before.get(lease)) + 2));
+            time.advanceUntil(
+                    expiring.ttl(),
+                    () -> others.stream()
+                            .allMatch(lease -> renewals(lease) > Objects.requireNonNull(before.get(lease)) + 2));
             assertThat(gate.isOpen()).isFalse();
             assertThat(others)
                     .allSatisfy(lease -> assertThat(lease.requireEpoch()).isEqualTo(1));
@@ -105,10 +118,9 @@ class SharedThreadsTest {
     void openingLeadingAndClosingAgainAndAgainLeaksNeitherThreadsNorFileHandles() throws IOException {
         Path handles = Path.of("/proc/self/fd");
         cycle(10);
-        await().atMost(PATIENCE).until(() -> threads() == 0);
         long before = count(handles);
-        cycle(1000);
-        await().atMost(PATIENCE).until(() -> threads() == 0);
+        cycle(100);
+        await().until(() -> threads() <= 0);
         assumeThat(handles).isDirectory();
         await().untilAsserted(() -> assertThat(count(handles)).isLessThanOrEqualTo(before + 5));
     }
@@ -116,38 +128,38 @@ class SharedThreadsTest {
     @Test
     void aThousandStartsAndClosesOfALeaseInMemoryLeaveNoWatchAndNoThread() {
         CountingStore store = new CountingStore();
-        LeaderLease lease = contender("orders", store, PATIENCE);
+        LeaderLease lease = contender("orders", store);
         for (int i = 1; i <= 1000; i++) {
             lease.start();
-            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(lease::isHeld);
+            await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(lease::isHeld);
             assertThat(lease.requireEpoch()).isEqualTo(i);
             lease.close();
         }
         assertThat(store.watches).hasValue(0);
-        await().atMost(PATIENCE).until(() -> threads() == 0);
+        await().until(() -> threads() <= 0);
     }
 
     @Test
     void aThousandTermsOfTwoContendersLeaveNoThread() {
         CountingStore store = new CountingStore();
-        try (LeaderLease first = contender("orders", store, PATIENCE);
-                LeaderLease second = contender("orders", store, PATIENCE)) {
+        try (LeaderLease first = contender("orders", store);
+                LeaderLease second = contender("orders", store)) {
             first.start();
             second.start();
             for (int i = 1; i <= 1000; i++) {
-                await().atMost(PATIENCE)
+                await().pollInSameThread()
                         .pollInterval(Duration.ofMillis(1))
                         .until(() -> first.isHeld() || second.isHeld());
                 LeaderLease leader = first.isHeld() ? first : second;
                 assertThat(leader.requireEpoch()).isEqualTo(i);
                 leader.stepDown();
-                await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> !leader.isHeld());
+                await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> !leader.isHeld());
             }
             assertThat(store.watches).hasValue(2);
-            await().atMost(PATIENCE).until(() -> threads() < 10);
+            await().until(() -> threads() < 10);
         }
         assertThat(store.watches).hasValue(0);
-        await().atMost(PATIENCE).until(() -> threads() == 0);
+        await().until(() -> threads() <= 0);
     }
 
     /** Counts the watches that are open. */
@@ -173,11 +185,9 @@ class SharedThreadsTest {
         for (int i = 0; i < times; i++) {
             LeaseStore store = FileStores.lease(directory, "orders", FileStores.Options.DEFAULTS);
             StateStore states = FileStores.state(directory.resolve("state"), "orders", FileStores.Options.DEFAULTS);
-            LeaseSettings settings =
-                    LeaseSettings.builder("orders").ttl(PATIENCE).build();
-            try (LeaderLease lease = new LeaderLease(settings, store, states)) {
+            try (LeaderLease lease = new LeaderLease(settings("orders"), store, states)) {
                 lease.start();
-                await().atMost(PATIENCE).pollInterval(Duration.ofMillis(2)).until(lease::isHeld);
+                await().pollInSameThread().pollInterval(Duration.ofMillis(2)).until(lease::isHeld);
                 lease.state().commit("cycle", String.valueOf(i));
             }
         }

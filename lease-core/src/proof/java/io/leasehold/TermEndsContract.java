@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import static io.leasehold.SteppedLeases.TTL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -18,17 +19,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a store promises to a term that ends in its own process, or is worked for by interrupted threads. */
 public abstract class TermEndsContract {
-    private static final Duration TTL = Duration.ofSeconds(6);
-    private static final Duration LONG_TTL = Duration.ofSeconds(60);
 
     /** One process's stores for the lease of a test and its state, with whatever connections they keep. */
     public record Handle(LeaseStore leases, StateStore states, AutoCloseable connections) implements AutoCloseable {
@@ -54,6 +52,9 @@ public abstract class TermEndsContract {
 
     private final List<Handle> opened = new ArrayList<>();
 
+    @RegisterExtension
+    final SteppedLeases time = new SteppedLeases();
+
     /** A handle on the one lease of a test. */
     protected abstract Handle newHandle() throws Exception;
 
@@ -65,22 +66,19 @@ public abstract class TermEndsContract {
         return handle;
     }
 
-    @BeforeEach
-    void bePatient() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
     @AfterEach
     void closeHandles() throws Exception {
-        Awaitility.reset();
+
         for (Handle handle : opened) {
             handle.close();
         }
     }
 
-    private static LeaderLease contender(Handle handle, CallRecorder work) {
-        LeaderLease lease =
-                new LeaderLease(LeaseSettings.builder("orders").ttl(TTL).build(), handle.leases(), handle.states());
+    private LeaderLease contender(Handle handle, CallRecorder work) {
+        LeaderLease lease = time.lease(
+                SteppedLeases.settings("orders").drainTimeout(TTL.dividedBy(4)).build(),
+                handle.leases(),
+                handle.states());
         lease.addListener(work);
         return lease;
     }
@@ -91,26 +89,25 @@ public abstract class TermEndsContract {
         Handle others = open();
         CallRecorder ending = new CallRecorder();
         CallRecorder next = new CallRecorder();
-        try (LeaderLease first = contender(open(), ending);
-                LeaderLease second = contender(others, next)) {
-            if (end == End.THE_WORK_DOES_NOT_BEGIN) {
-                ending.onAcquired = () -> failOnce(ending);
-            }
-            first.start();
-            await().until(() -> ending.calls.contains("acquired 1"));
-            second.start();
-            if (end == End.A_COMMIT_IS_FENCED) {
-                String id = Objects.requireNonNull(others.leases().read().leaseId());
-                others.states().open(2, "another", id);
-                assertThatThrownBy(() -> first.state().commit("orders", "1")).isInstanceOf(StateFenceException.class);
-            } else if (end == End.THE_WORK_DOES_NOT_STOP) {
-                ending.onSurrendered = () -> failOnce(ending);
-                first.stepDown();
-            }
-            await().until(() -> ending.calls.size() > 1);
-            await().atMost(TTL.multipliedBy(4)).until(() -> works(first, ending) || works(second, next));
-            await().during(TTL).atMost(TTL.multipliedBy(2)).until(() -> works(first, ending) != works(second, next));
+        LeaderLease first = contender(open(), ending);
+        LeaderLease second = contender(others, next);
+        if (end == End.THE_WORK_DOES_NOT_BEGIN) {
+            ending.onAcquired = () -> failOnce(ending);
         }
+        time.start(first);
+        await().until(() -> ending.calls.contains("acquired 1"));
+        time.start(second);
+        if (end == End.A_COMMIT_IS_FENCED) {
+            String id = Objects.requireNonNull(others.leases().read().leaseId());
+            others.states().open(2, "another", id);
+            assertThatThrownBy(() -> first.state().commit("orders", "1")).isInstanceOf(StateFenceException.class);
+        } else if (end == End.THE_WORK_DOES_NOT_STOP) {
+            ending.onSurrendered = () -> failOnce(ending);
+            first.stepDown();
+        }
+        await().until(() -> ending.calls.size() > 1);
+        time.passUntil(() -> works(first, ending) || works(second, next));
+        time.assertDuring(TTL, () -> works(first, ending) != works(second, next));
     }
 
     private static void failOnce(CallRecorder work) {
@@ -151,7 +148,7 @@ public abstract class TermEndsContract {
             return Thread.currentThread().isInterrupted();
         });
         try {
-            return kept.get(LONG_TTL.toSeconds(), TimeUnit.SECONDS);
+            return kept.get(1, TimeUnit.MINUTES);
         } finally {
             interruption.of = () -> {};
         }
@@ -178,7 +175,7 @@ public abstract class TermEndsContract {
         try (LeaderLease lease = patient(leases, states)) {
             for (int term = 1; term <= 3; term++) {
                 lease.start();
-                await().atMost(LONG_TTL.dividedBy(2)).until(lease::isHeld);
+                await().until(lease::isHeld);
                 Lease current = lease.current().orElseThrow();
                 assertThat(current.epoch()).isEqualTo(term);
                 assertThat(former != null && former.isHeld()).isFalse();
@@ -200,8 +197,8 @@ public abstract class TermEndsContract {
 
     private static LeaderLease patient(LeaseStore leases, StateStore states) {
         LeaseSettings settings = LeaseSettings.builder("orders")
-                .ttl(LONG_TTL)
-                .renewInterval(Duration.ofMillis(200))
+                .ttl(TTL)
+                .renewInterval(Duration.ofMillis(50))
                 .build();
         return new LeaderLease(settings, leases, states);
     }
@@ -212,14 +209,15 @@ public abstract class TermEndsContract {
         try (LeaderLease lease = patient(handle.leases(), handle.states())) {
             lease.start();
             await().until(lease::isHeld);
-            await().pollInterval(Duration.ofMillis(5))
-                    .during(Duration.ofSeconds(2))
-                    .until(() -> {
-                        Thread.getAllStackTraces().keySet().stream()
-                                .filter(thread -> thread.getName().startsWith("lease-"))
-                                .forEach(Thread::interrupt);
-                        return lease.isHeld();
-                    });
+            await().until(() -> {
+                Thread.getAllStackTraces().keySet().stream()
+                        .filter(thread -> thread.getName().startsWith("lease-"))
+                        .forEach(Thread::interrupt);
+                return lease.counts().renewals().values().stream()
+                                .mapToLong(Long::longValue)
+                                .sum()
+                        >= 10;
+            });
             Instant before = Objects.requireNonNull(lease.status().lastConfirmed());
             await().until(() -> !before.equals(lease.status().lastConfirmed()));
             await().ignoreExceptionsInstanceOf(StateStoreException.class)

@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import static io.leasehold.SteppedLeases.RENEW;
+import static io.leasehold.SteppedLeases.TTL;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +11,7 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseCounts.RenewOutcome;
-import io.leasehold.LeaseSettings;
+import io.leasehold.SteppedLeases;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
@@ -21,12 +23,12 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TimeZone;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,14 +36,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What a database may refuse, lose or be set to. */
 @Tag("servers")
 class DatabaseFailuresTest {
-    private static final Duration TTL = Duration.ofMillis(1500);
     private final String name = TestDatabase.newName();
     private final String suffix = name.substring(5).replace('-', '_');
     private final JdbcStores.Options ownTables =
-            new JdbcStores.Options("l" + suffix, "s" + suffix, Duration.ofSeconds(2), true);
+            new JdbcStores.Options("l" + suffix, "s" + suffix, TestDatabase.PATIENT.timeout(), true);
+
+    @RegisterExtension
+    final SteppedLeases time = new SteppedLeases();
 
     private LeaseStore open(TestDatabase database) {
-        return new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).lease(name);
+        return new JdbcStores(database.pool(), TestDatabase.PATIENT).lease(name);
     }
 
     private static LeaseRecord write(LeaseStore store, LeaseRecord record) throws LeaseStoreException {
@@ -53,17 +57,14 @@ class DatabaseFailuresTest {
     @ValueSource(strings = {"40001", "40P01"})
     void aStatementThatLostAgainstAnotherIsTriedAgainAtOnce(String state) throws Exception {
         FailingStatements failing = new FailingStatements(TestDatabase.H2_MEMORY.pool());
-        LeaseSettings settings =
-                LeaseSettings.builder(name).ttl(TTL.multipliedBy(4)).build();
-        try (LeaseStore store = new JdbcStores(failing.dataSource(), JdbcStores.Options.DEFAULTS).lease(name);
-                LeaderLease lease = new LeaderLease(settings, store, null)) {
+        try (LeaseStore store = new JdbcStores(failing.dataSource(), TestDatabase.PATIENT).lease(name)) {
             failing.failNext(state, 0, 2);
-            lease.start();
-            await().until(lease::isHeld);
+            LeaderLease lease = time.start(store, null);
+            assertThat(lease.isHeld()).isTrue();
             assertThat(failing.left()).isZero();
             failing.failNext(state, 0, 3);
-            await().until(() -> failing.left() == 0);
-            await().during(settings.renewInterval()).until(lease::isHeld);
+            time.pass(RENEW);
+            assertThat(failing.left()).isZero();
             failing.failNext(state, 0, 2);
             lease.close();
             assertThat(failing.left()).isZero();
@@ -79,7 +80,7 @@ class DatabaseFailuresTest {
     @Test
     void aStatementThatLosesAgainAndAgainIsNotTriedForEver() throws Exception {
         FailingStatements failing = new FailingStatements(TestDatabase.H2_MEMORY.pool());
-        try (LeaseStore store = new JdbcStores(failing.dataSource(), JdbcStores.Options.DEFAULTS).lease(name)) {
+        try (LeaseStore store = new JdbcStores(failing.dataSource(), TestDatabase.PATIENT).lease(name)) {
             LeaseSnapshot free = store.read();
             failing.failNext("40001", 0, 9);
             assertThatThrownBy(() -> store.replace(free, claim("a", 1))).isInstanceOf(LeaseStoreException.class);
@@ -94,7 +95,7 @@ class DatabaseFailuresTest {
                 ? "set default_transaction_read_only = on"
                 : "set session transaction read only";
         try (HikariDataSource replica = database.newPool(config -> config.setConnectionInitSql(readOnly));
-                LeaseStore store = new JdbcStores(replica, JdbcStores.Options.DEFAULTS).lease(name)) {
+                LeaseStore store = new JdbcStores(replica, TestDatabase.PATIENT).lease(name)) {
             LeaseSnapshot free = store.read();
             assertThatThrownBy(() -> store.replace(free, claim("a", 1)))
                     .isInstanceOf(LeaseStoreException.class)
@@ -106,18 +107,15 @@ class DatabaseFailuresTest {
     @Test
     void aHolderStopsByItsDeadlineWhileTheDatabaseIsReadOnlyAndLeadsAgainAfterwards() throws Exception {
         TestDatabase database = TestDatabase.POSTGRESQL;
-        LeaseSettings settings =
-                LeaseSettings.builder(name).ttl(TTL).drainTimeout(Duration.ZERO).build();
-        try (LeaseStore store = open(database);
-                LeaderLease lease = new LeaderLease(
-                        settings, store, new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).state(name))) {
-            lease.start();
-            await().until(lease::isHeld);
+        try (LeaseStore store = open(database)) {
+            LeaderLease lease = time.start(store, new JdbcStores(database.pool(), TestDatabase.PATIENT).state(name));
             long epoch = lease.requireEpoch();
             database.execute("alter system set default_transaction_read_only = on", "select pg_reload_conf()");
             try {
-                await().atMost(TTL.multipliedBy(2)).until(() -> !lease.isHeld());
-                await().during(TTL).atMost(TTL.multipliedBy(2)).until(() -> !lease.isHeld());
+                time.passUntil(() -> lease.status().lastFailure() != null);
+                time.pass(TTL.minus(RENEW));
+                assertThat(lease.isHeld()).isFalse();
+                time.assertDuring(TTL.multipliedBy(2), () -> !lease.isHeld());
                 assertThat(lease.status().lastFailure() + lease.status().stateFailure())
                         .contains("takes no writes");
             } finally {
@@ -127,7 +125,7 @@ class DatabaseFailuresTest {
                         "select pg_reload_conf()",
                         "reset default_transaction_read_only");
             }
-            await().atMost(TTL.multipliedBy(6)).until(lease::isHeld);
+            time.passUntil(lease::isHeld);
             assertThat(lease.requireEpoch()).isGreaterThan(epoch);
         }
     }
@@ -168,7 +166,7 @@ class DatabaseFailuresTest {
                 postgres ? "create role " + user + " login" : "create user " + user,
                 "grant select on lease to " + user);
         try (HikariDataSource pool = database.newPool(config -> config.setUsername(user));
-                LeaseStore store = new JdbcStores(pool, JdbcStores.Options.DEFAULTS).lease(name)) {
+                LeaseStore store = new JdbcStores(pool, TestDatabase.PATIENT).lease(name)) {
             assertThatThrownBy(store::check)
                     .isInstanceOf(LeaseConfigurationException.class)
                     .hasMessageContaining("lacks a permission on table lease");
@@ -197,26 +195,19 @@ class DatabaseFailuresTest {
     @Test
     void aRowThatIsDeletedUnderItsHolderIsWrittenAgainAndItsEpochIsNotRepeated() throws Exception {
         TestDatabase database = TestDatabase.H2_MEMORY;
-        Duration ttl = Duration.ofSeconds(8);
-        LeaseSettings settings = LeaseSettings.builder(name)
-                .ttl(ttl)
-                .renewInterval(Duration.ofMillis(200))
-                .build();
-        StateStore states = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).state(name);
+
+        StateStore states = new JdbcStores(database.pool(), TestDatabase.PATIENT).state(name);
         try (LeaseStore store = open(database)) {
-            try (LeaderLease lease = new LeaderLease(settings, store, states)) {
-                lease.start();
+            try (LeaderLease lease = time.start(store, states)) {
                 await().until(lease::isHeld);
                 long epoch = lease.requireEpoch();
                 database.execute("delete from lease where name = '" + name + "'");
-                await().until(() -> store.read().epoch() == epoch);
-                await().during(TTL).atMost(TTL.multipliedBy(2)).until(lease::isHeld);
+                time.assertDuring(TTL, () -> store.read().epoch() == epoch);
                 assertThat(lease.requireEpoch()).isEqualTo(epoch);
             }
             database.execute("delete from lease where name = '" + name + "'");
-            try (LeaderLease next = new LeaderLease(settings, store, states)) {
-                next.start();
-                await().atMost(ttl.multipliedBy(4)).until(next::isHeld);
+            try (LeaderLease next = time.start(store, states)) {
+                time.passUntil(next::isHeld);
                 assertThat(next.requireEpoch()).isEqualTo(2);
             }
         }
@@ -225,17 +216,14 @@ class DatabaseFailuresTest {
     @Test
     void aLeaseThatWasMovedIsLedOnceTheStateNamesIt() throws Exception {
         TestDatabase database = TestDatabase.H2_MEMORY;
-        LeaseSettings settings =
-                LeaseSettings.builder(name).ttl(TTL).drainTimeout(Duration.ZERO).build();
-        StateStore states = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).state(name);
-        try (LeaderLease former = new LeaderLease(settings, MemoryStores.lease(), states)) {
-            former.start();
+
+        StateStore states = new JdbcStores(database.pool(), TestDatabase.PATIENT).state(name);
+        try (LeaderLease former = time.start(MemoryStores.lease(), states)) {
             await().until(former::isHeld);
             former.state().commit("orders", "17");
         }
         try (LeaseStore store = open(database)) {
-            try (LeaderLease refused = new LeaderLease(settings, store, states)) {
-                refused.start();
+            try (LeaderLease refused = time.start(store, states)) {
                 await().until(() -> refused.status().lastFailure() != null);
                 assertThat(refused.status().lastFailure())
                         .contains("its id is " + store.location(), "into the state as the lease's id");
@@ -243,9 +231,8 @@ class DatabaseFailuresTest {
             }
             database.execute(
                     "update lease_state set lease_id = '" + store.location() + "' where name = '" + name + "'");
-            try (LeaderLease next = new LeaderLease(settings, store, states)) {
-                next.start();
-                await().atMost(TTL.multipliedBy(4)).until(next::isHeld);
+            try (LeaderLease next = time.start(store, states)) {
+                time.passUntil(next::isHeld);
                 assertThat(next.requireEpoch()).isEqualTo(2);
                 assertThat(next.state().get("orders")).contains("17");
             }
@@ -256,9 +243,9 @@ class DatabaseFailuresTest {
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "H2_MEMORY"})
     void namesThatDifferInCaseAccentsOrBlanksAreDifferentLeases(TestDatabase database) throws Exception {
         for (String other : List.of(name + "a", name + "A", name + "\u00e1", name + "a\u0301", name + "a ")) {
-            try (LeaseStore store = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).lease(other)) {
+            try (LeaseStore store = new JdbcStores(database.pool(), TestDatabase.PATIENT).lease(other)) {
                 write(store, claim(other, 1));
-                new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS)
+                new JdbcStores(database.pool(), TestDatabase.PATIENT)
                         .state(other)
                         .open(1, other, store.location());
             }
@@ -287,7 +274,7 @@ class DatabaseFailuresTest {
         TimeZone before = TimeZone.getDefault();
         String zone = database == TestDatabase.MARIADB ? "set time_zone = '-09:00'" : "set time zone '-9'";
         try (HikariDataSource pool = database.newPool(config -> config.setConnectionInitSql(zone));
-                LeaseStore here = new JdbcStores(pool, JdbcStores.Options.DEFAULTS).lease(name);
+                LeaseStore here = new JdbcStores(pool, TestDatabase.PATIENT).lease(name);
                 LeaseStore there = open(database)) {
             TimeZone.setDefault(TimeZone.getTimeZone("Europe/Berlin"));
             LeaseRecord record = claim("a", 1).renewed(0, TTL, java.time.Instant.parse("2026-10-25T01:30:00.123456Z"));

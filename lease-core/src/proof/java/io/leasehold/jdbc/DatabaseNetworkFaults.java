@@ -16,6 +16,11 @@ abstract class DatabaseNetworkFaults extends NetworkFaultsContract {
     }
 
     @Override
+    protected String name() {
+        return name;
+    }
+
+    @Override
     protected int serverPort() {
         database.pool();
         return database == TestDatabase.POSTGRESQL ? PostgresServer.port() : MariaServer.port();
@@ -35,7 +40,6 @@ abstract class DatabaseNetworkFaults extends NetworkFaultsContract {
     protected Handle newHandle(int port, Duration timeout) {
         HikariDataSource pool = database.newPool(config -> {
             config.setJdbcUrl(url(port));
-            config.setConnectionTimeout(2000);
             config.setInitializationFailTimeout(-1);
             config.setMaximumPoolSize(4);
         });

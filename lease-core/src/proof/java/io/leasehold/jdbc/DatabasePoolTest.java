@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import static io.leasehold.SteppedLeases.RENEW;
+import static io.leasehold.SteppedLeases.TTL;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +13,7 @@ import com.zaxxer.hikari.HikariPoolMXBean;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseSettings;
+import io.leasehold.SteppedLeases;
 import io.leasehold.file.LogCapture;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
@@ -26,11 +29,13 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -38,9 +43,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** What the stores take of the application's pool, and how they give it back. */
 @Tag("servers")
 class DatabasePoolTest {
-    private static final Duration TTL_AT_REST = Duration.ofSeconds(Integer.getInteger("leasehold.ttl-at-rest", 6));
 
     private final String name = TestDatabase.newName();
+
+    @RegisterExtension
+    final SteppedLeases time = new SteppedLeases();
 
     private static LeaseRecord write(LeaseStore store, LeaseRecord record) throws LeaseStoreException {
         assertThat(store.replace(store.read(), record)).isEqualTo(WriteOutcome.CONFIRMED);
@@ -49,14 +56,14 @@ class DatabasePoolTest {
 
     @Test
     void aPoolThatTheApplicationUsedUpDoesNotKeepTheLeaseFromBeingRenewed() throws Exception {
-        try (HikariDataSource pool = TestDatabase.H2_MEMORY.newPool(config -> {
-                    config.setMaximumPoolSize(3);
-                    config.setConnectionTimeout(250);
-                });
-                LeaseStore store = new JdbcStores(pool, JdbcStores.Options.DEFAULTS).lease(name)) {
+        assertThat(TestDatabase.H2_MEMORY.pool().isRunning())
+                .as("the tables are there")
+                .isTrue();
+        try (HikariDataSource pool = TestDatabase.H2_MEMORY.newPool(config -> config.setMaximumPoolSize(3));
+                LeaseStore store = new JdbcStores(pool, TestDatabase.PATIENT).lease(name)) {
             LeaseRecord claimed = write(store, claim("a", 1));
             List<Connection> taken = new ArrayList<>(List.of(pool.getConnection(), pool.getConnection()));
-            assertThatThrownBy(pool::getConnection).hasMessageContaining("not available");
+            assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isEqualTo(3);
             write(store, renewed(claimed));
             store.close();
             taken.add(pool.getConnection());
@@ -76,8 +83,8 @@ class DatabasePoolTest {
                     config.setConnectionTimeout(250);
                     config.setPoolName("small");
                 });
-                Connection unused = pool.getConnection()) {
-            StateStore states = new JdbcStores(pool, JdbcStores.Options.DEFAULTS).state(name);
+                Connection unused = await().ignoreExceptions().until(() -> pool.getConnection(), Objects::nonNull)) {
+            StateStore states = new JdbcStores(pool, TestDatabase.PATIENT).state(name);
             assertThatThrownBy(states::head)
                     .isInstanceOf(StateStoreException.class)
                     .hasMessageContaining("small - Connection is not available");
@@ -89,8 +96,8 @@ class DatabasePoolTest {
     void aConnectionIsGivenBackWithTheTimeOutOfStatementsThatItHad(TestDatabase database) throws Exception {
         assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
         try (HikariDataSource pool = database.newPool(config -> config.setMaximumPoolSize(1))) {
-            new JdbcStores(pool, JdbcStores.Options.DEFAULTS).state(name).head();
-            try (LeaseStore store = new JdbcStores(pool, JdbcStores.Options.DEFAULTS).lease(name)) {
+            new JdbcStores(pool, TestDatabase.PATIENT).state(name).head();
+            try (LeaseStore store = new JdbcStores(pool, TestDatabase.PATIENT).lease(name)) {
                 assertThat(store.read().epoch()).isZero();
             }
             try (Connection connection = pool.getConnection();
@@ -103,14 +110,15 @@ class DatabasePoolTest {
     @Test
     void aConnectionThatTheServerEndedIsReplaced() throws Exception {
         TestDatabase database = TestDatabase.POSTGRESQL;
+        assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
         try (HikariDataSource pool = database.newPool(config -> {
                     config.addDataSourceProperty("ApplicationName", name);
                     config.setMaximumPoolSize(1);
                 });
-                LeaseStore store = new JdbcStores(pool, JdbcStores.Options.DEFAULTS).lease(name)) {
+                LeaseStore store = new JdbcStores(pool, TestDatabase.PATIENT).lease(name)) {
             LeaseRecord claimed = write(store, claim("a", 1));
-            database.execute(
-                    "select pg_terminate_backend(pid) from pg_stat_activity where application_name = '" + name + "'");
+            database.execute("select pg_terminate_backend(pid, 60000) from pg_stat_activity where application_name = '"
+                    + name + "'");
             assertThatThrownBy(store::read).isInstanceOf(LeaseStoreException.class);
             write(store, renewed(claimed));
         }
@@ -138,7 +146,7 @@ class DatabasePoolTest {
             }
             HikariPoolMXBean taken = pool.getHikariPoolMXBean();
             await().until(() -> taken.getThreadsAwaitingConnection() == 0);
-            write(store, claim("a", 1));
+            await().ignoreExceptions().until(() -> store.read().epoch() == 0);
             store.close();
             await().until(() -> taken.getActiveConnections() == 0);
         }
@@ -157,14 +165,13 @@ class DatabasePoolTest {
                     throw new SQLException("the pool was closed");
                 });
         try (LeaseStore store = new JdbcStores(hangs, options).lease(name)) {
-            for (int look = 0; look < 2; look++) {
-                assertThatThrownBy(store::read).isInstanceOf(LeaseStoreException.class);
-            }
-            assertThat(waiting).hasValue(4);
+            assertThatThrownBy(store::read).isInstanceOf(LeaseStoreException.class);
+            await().until(() -> waiting.get() >= 4);
             assertThatThrownBy(store::read).hasMessageContaining("The pool gave no connection");
+            assertThat(waiting).hasValue(4);
             over.countDown();
             await().untilAsserted(() -> assertThatThrownBy(store::read).hasMessageContaining("the pool was closed"));
-            assertThat(waiting).hasValue(0);
+            await().until(() -> waiting.get() == 0);
         }
     }
 
@@ -172,23 +179,23 @@ class DatabasePoolTest {
     @CsvSource({"POSTGRESQL,1", "MARIADB,1", "H2_MEMORY,1", "POSTGRESQL,2"})
     void aPoolOfOneConnectionIsEnoughForALeaseAndItsStateAndOfTwoWhereTheyShareNone(TestDatabase database, int size) {
         assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
-        LeaseSettings settings =
-                LeaseSettings.builder(name).ttl(Duration.ofSeconds(6)).build();
+        LeaseSettings settings = LeaseSettings.builder(name)
+                .ttl(TTL)
+                .renewInterval(Duration.ofMillis(50))
+                .build();
         HikariDataSource pool = database.newPool(config -> config.setMaximumPoolSize(size));
-        JdbcStores shared = new JdbcStores(pool, JdbcStores.Options.DEFAULTS);
-        JdbcStores ofState = size == 1 ? shared : new JdbcStores(pool, JdbcStores.Options.DEFAULTS);
+        JdbcStores shared = new JdbcStores(pool, TestDatabase.PATIENT);
+        JdbcStores ofState = size == 1 ? shared : new JdbcStores(pool, TestDatabase.PATIENT);
         try (pool;
                 LeaseStore store = shared.lease(name);
                 LeaderLease lease = new LeaderLease(settings, store, ofState.state(name))) {
             lease.start();
             await().until(lease::isHeld);
             AtomicInteger commits = new AtomicInteger();
-            await().pollInterval(Duration.ofMillis(1))
-                    .during(settings.renewInterval().multipliedBy(2))
-                    .until(() -> {
-                        lease.state().commit("orders", Integer.toString(commits.incrementAndGet()));
-                        return lease.isHeld();
-                    });
+            await().pollInterval(Duration.ofMillis(1)).until(() -> {
+                lease.state().commit("orders", Integer.toString(commits.incrementAndGet()));
+                return lease.counts().renewals().getOrDefault(RenewOutcome.CONFIRMED, 0L) > 2;
+            });
             assertThat(lease.counts().renewals())
                     .containsEntry(RenewOutcome.FAILED, 0L)
                     .containsEntry(RenewOutcome.UNVERIFIED, 0L);
@@ -202,31 +209,26 @@ class DatabasePoolTest {
         assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
         try (HikariDataSource pool = database.newPool(config -> config.setMaximumPoolSize(10))) {
             FailingStatements counted = new FailingStatements(pool);
-            JdbcStores stores = new JdbcStores(counted.dataSource(), JdbcStores.Options.DEFAULTS);
+            JdbcStores stores = new JdbcStores(counted.dataSource(), TestDatabase.PATIENT);
             List<LeaseStore> opened = new ArrayList<>();
             List<LeaderLease> all = new ArrayList<>();
             for (int i = 0; i < leases; i++) {
-                LeaseSettings settings =
-                        LeaseSettings.builder(name + i).ttl(TTL_AT_REST).build();
+                LeaseSettings settings = SteppedLeases.settings(name + i).build();
                 opened.add(stores.lease(name + i));
-                all.add(new LeaderLease(settings, opened.get(i), stores.state(name + i)));
-                all.get(i).start();
+                all.add(time.lease(settings, opened.get(i), stores.state(name + i)));
+                time.start(all.get(i));
             }
-            await().atMost(Duration.ofSeconds(30)).until(() -> all.stream().allMatch(LeaderLease::isHeld));
+            await().until(() -> all.stream().allMatch(LeaderLease::isHeld));
             HikariPoolMXBean taken = pool.getHikariPoolMXBean();
             await().until(() -> taken.getActiveConnections() == 1);
+            time.settle();
             int before = counted.executed();
-            Thread.sleep(TTL_AT_REST.toMillis());
+            for (int half = 0; half < 4; half++) {
+                time.pass(RENEW.dividedBy(2));
+            }
             int statements = counted.executed() - before;
-            System.out.printf(
-                    "%s, %d leases with a ttl of %s: %d connection, %.1f statements a second%n",
-                    database,
-                    leases,
-                    TTL_AT_REST,
-                    taken.getActiveConnections(),
-                    statements / (double) TTL_AT_REST.toSeconds());
             await().until(() -> taken.getActiveConnections() == 1);
-            assertThat(statements).isBetween(leases * 2 * 4, leases * 2 * 7);
+            assertThat(statements).isEqualTo(leases * 2 * 2);
             assertThat(all).allMatch(LeaderLease::isHeld);
             all.forEach(LeaderLease::close);
             opened.forEach(LeaseStore::close);
@@ -240,7 +242,8 @@ class DatabasePoolTest {
     void aWriteToPostgresqlIsAcknowledgedOnlyWhenItIsOnDisk(String applications, String ours) throws Exception {
         TestDatabase database = TestDatabase.POSTGRESQL;
         String suffix = name.substring(5).replace('-', '_');
-        JdbcStores.Options options = new JdbcStores.Options("l" + suffix, "s" + suffix, Duration.ofSeconds(2), true);
+        JdbcStores.Options options =
+                new JdbcStores.Options("l" + suffix, "s" + suffix, TestDatabase.PATIENT.timeout(), true);
         database.execute(database.statements(options.leaseTable(), options.stateTable()));
         database.execute(
                 "create table seen_" + suffix + " (setting text)",
@@ -284,7 +287,7 @@ class DatabasePoolTest {
     }
 
     private void requireWarning(TestDatabase database, String warning) throws Exception {
-        JdbcStores stores = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS);
+        JdbcStores stores = new JdbcStores(database.pool(), TestDatabase.PATIENT);
         try (LogCapture log = new LogCapture();
                 LeaseStore store = stores.lease(name)) {
             store.check();

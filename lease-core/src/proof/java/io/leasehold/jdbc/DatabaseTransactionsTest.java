@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
-import io.leasehold.LeaseSettings;
+import io.leasehold.SteppedLeases;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
@@ -33,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,16 +42,31 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Writes of the state in transactions of the application, on real databases. */
 @Tag("servers")
 class DatabaseTransactionsTest {
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration LIMIT = Duration.ofHours(1);
 
     private final String name = TestDatabase.newName();
+
+    @RegisterExtension
+    final SteppedLeases time = new SteppedLeases();
 
     private StateStore states(TestDatabase database) {
         return states(database, name);
     }
 
     private static StateStore states(TestDatabase database, String name) {
-        return new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).state(name);
+        return new JdbcStores(database.pool(), TestDatabase.PATIENT).state(name);
+    }
+
+    /** On H2, a successor that is an administrator aborts the transaction after 200 ms. */
+    private static HikariDataSource withoutRightToAbort(TestDatabase database) throws SQLException {
+        if (!database.url().startsWith("jdbc:h2:")) {
+            return database.newPool(config -> {});
+        }
+        database.execute("create user if not exists plain password ''", "grant all on lease_state to plain");
+        return database.newPool(config -> {
+            config.setJdbcUrl(database.url().replaceFirst(";.*", ""));
+            config.setUsername("plain");
+        });
     }
 
     private static Connection begin(TestDatabase database) throws SQLException {
@@ -111,7 +128,13 @@ class DatabaseTransactionsTest {
             try (Connection transaction = begin(database)) {
                 StateSession.Joined joined =
                         session.join(transaction, LIMIT, onlyFenced ? null : before -> Map.of("orders", "1"));
-                Thread successor = new Thread(() -> states(database).open(2, "b", "lease"));
+                Thread successor = new Thread(() -> {
+                    try (HikariDataSource pool = withoutRightToAbort(database)) {
+                        new JdbcStores(pool, TestDatabase.PATIENT).state(name).open(2, "b", "lease");
+                    } catch (SQLException e) {
+                        throw new IllegalStateException(e);
+                    }
+                });
                 if (!onlyFenced) {
                     successor.start();
                     await().during(Duration.ofMillis(200)).until(successor::isAlive);
@@ -205,26 +228,20 @@ class DatabaseTransactionsTest {
     @ParameterizedTest
     @EnumSource
     void aLeaderThatIsFrozenBetweenTheFenceAndItsCommitIsSucceededInTime(TestDatabase database) throws Exception {
-        LeaseSettings settings =
-                LeaseSettings.builder(name).ttl(Duration.ofSeconds(4)).build();
-        JdbcStores stores = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS);
-        Freezing store = new Freezing(stores.lease(name));
-        try (LeaderLease first = new LeaderLease(settings, store, stores.state(name));
-                LeaderLease second = new LeaderLease(settings, stores.lease(name), states(database));
+        JdbcStores stores = new JdbcStores(database.pool(), TestDatabase.PATIENT);
+        try (LeaseStore own = stores.lease(name);
+                LeaseStore other = stores.lease(name);
                 Connection transaction = begin(database)) {
-            first.start();
-            await().until(first::isHeld);
-            second.start();
-            Lease term = first.current().orElseThrow();
-            Transactions.TermState state = (Transactions.TermState) term.state();
-            long lastRenewNs = System.nanoTime();
-            Transactions.Ending ending = state.join(transaction, Map.of("orders", "1"), Set.of());
-            assertThat(ending).isNotNull();
+            Freezing store = new Freezing(own);
+            Lease term = time.start(store, stores.state(name)).current().orElseThrow();
+            LeaderLease second = time.start(other, states(database));
             store.frozen = true;
-            await().atMost(Duration.ofSeconds(20)).until(second::isHeld);
-            Duration took = Duration.ofNanos(System.nanoTime() - lastRenewNs);
-            System.out.printf("%s: led %s after the freeze, at a ttl of %s%n", database, took, settings.ttl());
-            assertThat(took).isLessThan(settings.ttl().multipliedBy(2));
+            // The database waits for the rest of the term in real time.
+            time.pass(term.remaining().minusSeconds(1));
+            Transactions.TermState state = (Transactions.TermState) term.state();
+            assertThat(state.join(transaction, Map.of("orders", "1"), Set.of())).isNotNull();
+            time.passUntil(second::isHeld);
+            assertThat(second.requireEpoch()).isEqualTo(2);
             assertThatThrownBy(transaction::commit).isInstanceOf(SQLException.class);
             assertThat(second.state().entries()).isEmpty();
         }

@@ -8,10 +8,13 @@ import java.sql.SQLException;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
-/** A data source that counts statements, and whose next updates are undone with an SQL state and a code that a test chooses. */
+/** A data source that counts statements on the two tables, and whose next updates are undone with an SQL state and a code that a test chooses. */
 final class FailingStatements {
+    private static final Pattern TABLE = Pattern.compile("\\blease(_state)?\\b");
+
     private final DataSource target;
     private final Deque<SQLException> failures = new ConcurrentLinkedDeque<>();
     private final AtomicInteger executed = new AtomicInteger();
@@ -41,7 +44,8 @@ final class FailingStatements {
     private <T> T proxy(Class<T> type, Object inner) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (method.getName().startsWith("execute")) {
+                    if (method.getName().equals("prepareStatement")
+                            && TABLE.matcher((String) arguments[0]).find()) {
                         executed.incrementAndGet();
                     }
                     if (method.getName().equals("executeUpdate")) {

@@ -11,8 +11,8 @@ class H2TermEndsTest extends TermEndsContract {
 
     @Override
     protected Handle newHandle() {
-        LeaseStore leases = new JdbcStores(DATABASE.pool(), JdbcStores.Options.DEFAULTS).lease(name);
-        StateStore states = new JdbcStores(DATABASE.pool(), JdbcStores.Options.DEFAULTS).state(name);
+        LeaseStore leases = new JdbcStores(DATABASE.pool(), TestDatabase.PATIENT).lease(name);
+        StateStore states = new JdbcStores(DATABASE.pool(), TestDatabase.PATIENT).state(name);
         return new Handle(leases, states, leases);
     }
 }

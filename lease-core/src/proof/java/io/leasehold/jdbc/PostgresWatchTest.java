@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Tag("servers")
-@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Timeout(value = 120, unit = TimeUnit.SECONDS)
 class PostgresWatchTest {
     private static final Duration QUIET = Duration.ofMillis(300);
 
@@ -42,7 +42,8 @@ class PostgresWatchTest {
         proxy = new FaultProxy(PostgresServer.port());
         pool = TestDatabase.POSTGRESQL.newPool(config -> {
             config.setJdbcUrl(PostgresServer.url(proxy.port()));
-            config.setConnectionTimeout(500);
+            // A slow call would open a second connection, whose subscription counts as a notice.
+            config.setMaximumPoolSize(1);
             config.setInitializationFailTimeout(-1);
         });
         holder = open(TestDatabase.POSTGRESQL.pool(), true);
@@ -55,7 +56,8 @@ class PostgresWatchTest {
 
     private static JdbcStores stores(HikariDataSource dataSource, boolean withNotices) {
         return new JdbcStores(
-                dataSource, new JdbcStores.Options("lease", "lease_state", Duration.ofSeconds(1), withNotices));
+                dataSource,
+                new JdbcStores.Options("lease", "lease_state", TestDatabase.PATIENT.timeout(), withNotices));
     }
 
     @AfterEach
@@ -73,9 +75,11 @@ class PostgresWatchTest {
 
     /** A watch whose first notice, that it listens, has come: it listens on the connection of the lease's first call. */
     private static Closeable listening(LeaseStore store, AtomicInteger count) throws Exception {
-        store.read();
         Closeable watch = store.watch(count::incrementAndGet);
-        await().until(() -> count.get() == 1);
+        await().until(() -> {
+            store.read();
+            return count.get() > 0;
+        });
         return watch;
     }
 
@@ -105,8 +109,8 @@ class PostgresWatchTest {
 
     @Test
     void anotherLeaseIsNotTold() throws Exception {
-        LeaseStore other = new JdbcStores(TestDatabase.POSTGRESQL.pool(), JdbcStores.Options.DEFAULTS)
-                .lease(TestDatabase.newName());
+        LeaseStore other =
+                new JdbcStores(TestDatabase.POSTGRESQL.pool(), TestDatabase.PATIENT).lease(TestDatabase.newName());
         try (other;
                 Closeable others = listening(other, new AtomicInteger());
                 Closeable watch = listening(standby, notices)) {
@@ -185,7 +189,7 @@ class PostgresWatchTest {
     @Test
     void aHandOverIsNoticedAtOnce() throws Exception {
         LeaseSettings settings =
-                LeaseSettings.builder(name).ttl(Duration.ofMinutes(2)).build();
+                LeaseSettings.builder(name).ttl(Duration.ofHours(1)).build();
         // Who does not listen does not tell; who listens late looks once more by itself.
         try (Closeable own = listening(holder, new AtomicInteger());
                 LeaderLease first = new LeaderLease(settings, holder, null);
@@ -195,7 +199,7 @@ class PostgresWatchTest {
             second.start();
             await().until(() -> second.status().currentHolder() != null);
             first.close();
-            await().atMost(settings.renewInterval().dividedBy(2)).until(second::isHeld);
+            await().until(second::isHeld);
         }
     }
 

@@ -28,7 +28,7 @@ class SerializableTest {
 
         @Override
         protected LeaseStore newHandle() {
-            LeaseStore store = new JdbcStores(pool, JdbcStores.Options.DEFAULTS).lease(name);
+            LeaseStore store = new JdbcStores(pool, TestDatabase.PATIENT).lease(name);
             opened.add(store);
             return store;
         }

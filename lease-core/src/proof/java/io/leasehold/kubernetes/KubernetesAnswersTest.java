@@ -51,6 +51,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -258,21 +259,20 @@ class KubernetesAnswersTest {
 
     @ParameterizedTest
     @ValueSource(ints = {400, 401, 422, 429, 500, 503, 504})
+    @Timeout(60)
     void anyOtherAnswerMeansCannotTellAndIsNotWaitedFor(int code) throws Exception {
         LeaseRecord first = held(claim("a", 1));
         LeaseSnapshot own = store.read();
         Fault fault = (request, usual) ->
-                MockApiServer.status(code, "secret").answer(request, usual).setHeader("Retry-After", "30");
+                MockApiServer.status(code, "secret").answer(request, usual).setHeader("Retry-After", "3600");
         api.fault(request -> true, fault);
         api.forgetRequests();
-        long begunNs = System.nanoTime();
         assertThatThrownBy(store::read)
                 .isInstanceOf(LeaseStoreException.class)
                 .hasMessageContaining("HTTP " + code)
                 .hasMessageContaining(name)
                 .hasMessageNotContaining("secret");
         assertThatThrownBy(() -> LeaseWrites.write(store, own, renewed(first))).isInstanceOf(LeaseStoreException.class);
-        assertThat(Duration.ofNanos(System.nanoTime() - begunNs)).isLessThan(Duration.ofSeconds(10));
         assertThat(api.requestsAbout(name)).isLessThanOrEqualTo(code == 401 ? 4 : 2);
         api.faultsOver();
         assertThat(store.replace(own, renewed(first))).isEqualTo(WriteOutcome.CONFIRMED);
@@ -313,19 +313,23 @@ class KubernetesAnswersTest {
     }
 
     @Test
-    void aCallThatHangsEndsInTimeAndTheLateAnswerIsIgnored() throws Exception {
-        ConditionalLeaseStore hurried = api.lease(name, new KubernetesStores.Options(null, SHORT));
-        LeaseRecord first = held(claim("a", 1));
-        LeaseSnapshot own = await().ignoreExceptions().until(hurried::read, Objects::nonNull);
-        api.fault(request -> true, MockApiServer.slow(Duration.ofSeconds(5)));
-        long begunNs = System.nanoTime();
-        Throwable told = catchThrowable(() -> LeaseWrites.write(hurried, own, renewed(first)));
-        Duration took = Duration.ofNanos(System.nanoTime() - begunNs);
-        assertThat(told).isInstanceOf(LeaseStoreException.class);
-        assertThat(took).isBetween(SHORT.dividedBy(2), Duration.ofSeconds(4));
-        api.faultsOver();
-        await().ignoreExceptions()
-                .untilAsserted(() -> assertThat(hurried.read().record()).isEqualTo(renewed(first)));
+    void aWriteThatHangsTimesOutAndTheNextReadFindsIt() throws Exception {
+        // Requests that have timed out must not reach the server of the other tests.
+        try (MockApiServer slow = new MockApiServer()) {
+            ConditionalLeaseStore hurried = slow.lease(name, new KubernetesStores.Options(null, SHORT));
+            store = slow.lease(name);
+            LeaseRecord first = held(claim("a", 1));
+            LeaseSnapshot own = await().ignoreExceptions().until(hurried::read, Objects::nonNull);
+            slow.fault(method("PUT"), MockApiServer.slow(Duration.ofHours(1)));
+            // On a busy machine a call can end before its request has left.
+            await().until(() -> {
+                assertThatThrownBy(() -> LeaseWrites.write(hurried, own, renewed(first)))
+                        .isInstanceOf(LeaseStoreException.class);
+                return !slow.requests("PUT").isEmpty();
+            });
+            await().ignoreExceptions()
+                    .untilAsserted(() -> assertThat(hurried.read().record()).isEqualTo(renewed(first)));
+        }
     }
 
     @Test
@@ -466,10 +470,13 @@ class KubernetesAnswersTest {
     void theLargestStateThatCanBeCommittedLeavesPlaceForTheNextTermsName() {
         StateSession session = api.state(name).open(1, "a", "lease-1");
         session.write(Map.of("orders", ""));
-        int bytes = 1024 * 1024 - 1024;
-        while (bytes > 0 && !fits(session, "x".repeat(bytes))) {
-            bytes--;
+        int bytes = 1024 * 1024 - 2048;
+        for (int step = 512; step > 0; step /= 2) {
+            if (fits(session, "x".repeat(bytes + step))) {
+                bytes += step;
+            }
         }
+        assertThat(fits(session, "x".repeat(bytes + 1))).isFalse();
         StateSession next = api.state(name).open(1000, "a".repeat(200), "lease-1");
         assertThat(next.entries().get("orders")).hasSize(bytes);
         next.write(Map.of("orders", "y".repeat(bytes)));

@@ -63,11 +63,11 @@ class KubernetesClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"MyApp", "my_app", "x.", ".x", "-x", "a..b", "", " ", "a/b", "ä"})
     void aNameThatKubernetesDoesNotAllowIsRefused(String bad) {
-        assertThatThrownBy(() -> new KubernetesLeaseStore(api.connect(KubernetesStores.Options.DEFAULTS), bad))
+        assertThatThrownBy(() -> new KubernetesLeaseStore(api.connect(MockApiServer.PATIENT), bad))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("\"" + bad + "\"")
                 .hasMessageContaining("lower-case letters");
-        assertThatThrownBy(() -> new KubernetesStateStore(api.connect(KubernetesStores.Options.DEFAULTS), bad))
+        assertThatThrownBy(() -> new KubernetesStateStore(api.connect(MockApiServer.PATIENT), bad))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -97,7 +97,7 @@ class KubernetesClientTest {
         try (KubernetesClient client =
                 new KubernetesClientBuilder().withConfig(nowhere).build()) {
             assertThat(client.getNamespace()).isNull();
-            assertThatThrownBy(() -> KubernetesStores.of(client, KubernetesStores.Options.DEFAULTS))
+            assertThatThrownBy(() -> KubernetesStores.of(client, MockApiServer.PATIENT))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("names no namespace");
             KubernetesStores.Options named = new KubernetesStores.Options("shop", Duration.ofSeconds(2));
@@ -111,8 +111,8 @@ class KubernetesClientTest {
     void closingAClientLeavesTheApplicationsAndClosingThatLeavesTheLease() throws Exception {
         KubernetesClient application =
                 new KubernetesClientBuilder().withConfig(config()).build();
-        KubernetesStores closed = KubernetesStores.of(application, KubernetesStores.Options.DEFAULTS);
-        KubernetesStores open = KubernetesStores.of(application, KubernetesStores.Options.DEFAULTS);
+        KubernetesStores closed = KubernetesStores.of(application, MockApiServer.PATIENT);
+        KubernetesStores open = KubernetesStores.of(application, MockApiServer.PATIENT);
         LeaseStore second = new KubernetesLeaseStore(open, name);
         new KubernetesLeaseStore(closed, name).read();
         closed.close();
@@ -134,7 +134,7 @@ class KubernetesClientTest {
                 .build();
         try (KubernetesClient application =
                         new KubernetesClientBuilder().withConfig(patient).build();
-                KubernetesStores reached = KubernetesStores.of(application, KubernetesStores.Options.DEFAULTS)) {
+                KubernetesStores reached = KubernetesStores.of(application, MockApiServer.PATIENT)) {
             LeaseStore store = new KubernetesLeaseStore(reached, name);
             api.fault(request -> true, MockApiServer.status(500, "broken"));
             api.forgetRequests();
@@ -147,7 +147,7 @@ class KubernetesClientTest {
     void requestsOfTheApplicationThatHangKeepNoCallOfTheLeaseWaiting() throws Exception {
         LeaseStore store = api.lease(name);
         store.read();
-        api.fault(request -> request.path().contains("/pods"), MockApiServer.slow(Duration.ofSeconds(20)));
+        api.fault(request -> request.path().contains("/pods"), MockApiServer.slow(Duration.ofHours(1)));
         List<CompletableFuture<?>> hanging = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(100);
         try (KubernetesClient application =
@@ -199,7 +199,7 @@ class KubernetesClientTest {
         Config shared = new ConfigBuilder(config()).withHttp2Disable(false).build();
         try (KubernetesClient application =
                         new KubernetesClientBuilder().withConfig(shared).build();
-                KubernetesStores reached = KubernetesStores.of(application, KubernetesStores.Options.DEFAULTS)) {
+                KubernetesStores reached = KubernetesStores.of(application, MockApiServer.PATIENT)) {
             assertThat(reached.client().getConfiguration().isHttp2Disable()).isTrue();
         }
     }
@@ -220,11 +220,12 @@ class KubernetesClientTest {
                     autoConfigured ? Config.autoConfigure("b") : Config.fromKubeconfig("b", kubeconfig.toFile());
             try (KubernetesClient application =
                             new KubernetesClientBuilder().withConfig(config).build();
-                    KubernetesStores reached = KubernetesStores.of(application, KubernetesStores.Options.DEFAULTS)) {
+                    KubernetesStores reached = KubernetesStores.of(application, MockApiServer.PATIENT)) {
                 LeaseStore store = new KubernetesLeaseStore(reached, name);
                 api.forgetRequests();
                 assertThat(store.read().epoch()).isZero();
                 assertThat(api.requests("GET"))
+                        .filteredOn(request -> request.path().endsWith(name))
                         .extracting(request -> request.header("Authorization"))
                         .containsOnly("Bearer token-1");
                 assertThat(reached.client().getConfiguration().isTrustCerts()).isFalse();

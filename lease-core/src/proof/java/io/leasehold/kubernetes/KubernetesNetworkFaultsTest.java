@@ -7,19 +7,29 @@ import io.leasehold.NetworkFaultsContract;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 @Tag("servers")
 class KubernetesNetworkFaultsTest extends NetworkFaultsContract {
-    /** One for each test: it waits for watches that were cut off, and with it would those that come after. */
-    private final MockApiServer api = new MockApiServer();
+    private static MockApiServer api;
 
     private final String name = MockApiServer.newName();
 
-    @AfterEach
-    void stopServer() throws Exception {
+    @BeforeAll
+    static void startServer() {
+        api = new MockApiServer();
+    }
+
+    @AfterAll
+    static void stopServer() throws Exception {
         api.close();
+    }
+
+    @Override
+    protected String name() {
+        return name;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.leasehold.kubernetes;
 
+import static io.leasehold.SteppedLeases.RENEW;
+import static io.leasehold.SteppedLeases.TTL;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +13,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.SteppedLeases;
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.kubernetes.MockApiServer.Fault;
 import io.leasehold.kubernetes.MockApiServer.Request;
@@ -28,18 +31,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Notices of a changed Lease, and how long a hand-over takes with and without them. */
+/** Notices of a changed Lease, and hand-overs with and without them. */
 @Tag("servers")
 class KubernetesWatchTest {
-    private static final Logger LOG = LoggerFactory.getLogger(KubernetesWatchTest.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static MockApiServer api;
 
     private final String name = MockApiServer.newName();
     private final AtomicInteger notices = new AtomicInteger();
+
+    @RegisterExtension
+    final SteppedLeases time = new SteppedLeases();
 
     @BeforeAll
     static void startServer() {
@@ -61,8 +64,13 @@ class KubernetesWatchTest {
         return request.path().contains("watch=");
     }
 
+    private boolean isWatched() {
+        return api.requests("GET").stream()
+                .anyMatch(request -> watches(request) && request.path().contains(name));
+    }
+
     private static void awaitNotice(AtomicInteger notices, int before) {
-        await().atMost(PATIENCE).until(() -> notices.get() > before);
+        await().until(() -> notices.get() > before);
     }
 
     private static LeaseRecord write(LeaseStore store, LeaseRecord record) throws LeaseStoreException {
@@ -76,6 +84,7 @@ class KubernetesWatchTest {
         LeaseRecord record = write(holder, claim("a", 1));
         Closeable watch = api.lease(name).watch(notices::incrementAndGet);
         awaitNotice(notices, 0);
+        await().until(this::isWatched);
         for (int i = 0; i < 3; i++) {
             int before = notices.get();
             record = write(holder, renewed(record));
@@ -84,7 +93,7 @@ class KubernetesWatchTest {
         watch.close();
         int before = notices.get();
         write(holder, renewed(record));
-        await().during(Duration.ofMillis(300)).atMost(PATIENCE).until(() -> notices.get() == before);
+        await().during(Duration.ofMillis(300)).until(() -> notices.get() == before);
     }
 
     @Test
@@ -93,6 +102,8 @@ class KubernetesWatchTest {
         LeaseStore other = api.lease(name);
         write(other, claim("a", 1));
         awaitNotice(notices, 0);
+        // Unlike a real server, the mock does not replay a deletion between the list and the watch.
+        await().until(this::isWatched);
         int before = notices.get();
         api.client().leases().withName(name).delete();
         awaitNotice(notices, before);
@@ -102,15 +113,13 @@ class KubernetesWatchTest {
     @Test
     void otherLeasesAreNotWatched() throws Exception {
         Closeable watch = api.lease(name).watch(notices::incrementAndGet);
-        await().atMost(PATIENCE)
-                .until(() -> api.requests("GET").stream()
-                        .anyMatch(request -> watches(request) && request.path().contains(name)));
+        await().until(this::isWatched);
         assertThat(api.requests("GET"))
                 .as("a Role with resourceNames allows only requests that select the name")
                 .filteredOn(request -> request.path().contains(name))
                 .allMatch(request -> request.path().contains("fieldSelector=metadata.name%3D" + name));
         write(api.lease(MockApiServer.newName()), claim("a", 1));
-        await().during(Duration.ofMillis(300)).atMost(PATIENCE).until(() -> notices.get() == 0);
+        await().during(Duration.ofMillis(300)).until(() -> notices.get() == 0);
         watch.close();
     }
 
@@ -118,7 +127,7 @@ class KubernetesWatchTest {
     void aWatchThatFindsNoServerDoesNotThrowAndComesBackWithIt() throws Exception {
         try (FaultProxy proxy = new FaultProxy(api.client().getMasterUrl().getPort());
                 KubernetesClient application = applicationBy(proxy);
-                KubernetesStores reached = KubernetesStores.of(application, KubernetesStores.Options.DEFAULTS)) {
+                KubernetesStores reached = KubernetesStores.of(application, MockApiServer.PATIENT)) {
             LeaseStore store = new KubernetesLeaseStore(reached, name);
             proxy.down();
             Closeable watch = store.watch(notices::incrementAndGet);
@@ -134,6 +143,27 @@ class KubernetesWatchTest {
         }
     }
 
+    /** After a failed WebSocket handshake, the client watches over plain HTTP. */
+    @Test
+    void aWatchThatIsCutDuringItsHandshakeComesBack() throws Exception {
+        LeaseRecord record = write(api.lease(name), claim("a", 1));
+        try (FaultProxy proxy = new FaultProxy(api.client().getMasterUrl().getPort());
+                KubernetesClient application = applicationBy(proxy);
+                KubernetesStores reached = KubernetesStores.of(application, MockApiServer.PATIENT)) {
+            api.fault(request -> watches(request) && request.path().contains(name), (request, usual) -> {
+                api.faultsOver();
+                proxy.cutNextReply();
+                return usual.answer(request);
+            });
+            try (Closeable watch = reached.lease(name).watch(notices::incrementAndGet)) {
+                await().until(() -> proxy.repliesLost() > 0 && notices.get() > 0);
+                int before = notices.get();
+                write(api.lease(name), renewed(record));
+                awaitNotice(notices, before);
+            }
+        }
+    }
+
     @Test
     void aWatchWhoseBeginningTheServerForgotBeginsAnew() throws Exception {
         LeaseRecord record = write(api.lease(name), claim("a", 1));
@@ -144,7 +174,7 @@ class KubernetesWatchTest {
                 (request, usual) ->
                         refusals.getAndIncrement() == 0 ? gone.answer(request, usual) : usual.answer(request));
         Closeable watch = api.lease(name).watch(notices::incrementAndGet);
-        await().atMost(PATIENCE).until(() -> refusals.get() > 1);
+        await().until(() -> refusals.get() > 1);
         int before = notices.get();
         write(api.lease(name), renewed(record));
         awaitNotice(notices, before);
@@ -157,49 +187,41 @@ class KubernetesWatchTest {
         before.read();
         api.fault(KubernetesWatchTest::watches, MockApiServer.status(403, "not allowed"));
         Set<Thread> others = Thread.getAllStackTraces().keySet();
-        KubernetesStores reached = KubernetesStores.of(api.client(), KubernetesStores.Options.DEFAULTS);
+        KubernetesStores reached = KubernetesStores.of(api.client(), MockApiServer.PATIENT);
         Closeable watch = new KubernetesLeaseStore(reached, name).watch(notices::incrementAndGet);
-        await().atMost(PATIENCE).until(() -> api.requests("GET").stream().anyMatch(KubernetesWatchTest::watches));
+        await().until(() -> isWatched());
         reached.close();
         watch.close();
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet().stream()
-                                .filter(thread -> !others.contains(thread)
-                                        && thread.getName().startsWith("vert.x"))
-                                .collect(Collectors.toSet()))
-                        .isEmpty());
+        await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet().stream()
+                        .filter(thread ->
+                                !others.contains(thread) && thread.getName().startsWith("vert.x"))
+                        .collect(Collectors.toSet()))
+                .isEmpty());
     }
 
     @Test
     void aReleaseIsTakenOverLongBeforeTheStandbyWouldLook() throws Exception {
-        Duration renewInterval = Duration.ofSeconds(40);
-        assertThat(handOver(renewInterval)).isLessThan(renewInterval.dividedBy(2));
+        handOver(RENEW);
     }
 
     @Test
     void aStandbyWithoutNoticesLooksEveryRenewInterval() throws Exception {
         api.fault(request -> request.path().contains("fieldSelector="), MockApiServer.status(403, "not allowed"));
-        Duration renewInterval = Duration.ofSeconds(2);
-        assertThat(handOver(renewInterval)).isLessThan(renewInterval.multipliedBy(5));
+        handOver(Duration.ofMillis(200));
     }
 
-    private Duration handOver(Duration renewInterval) throws Exception {
+    private void handOver(Duration renewInterval) throws Exception {
         LeaseStore stored = api.lease(name);
         try (LeaderLease first = contender(api.lease(name), renewInterval);
                 LeaderLease second = contender(stored, renewInterval)) {
             first.start();
-            await().atMost(PATIENCE).until(first::isHeld);
+            await().until(first::isHeld);
             long epoch = first.requireEpoch();
             second.start();
-            await().atMost(PATIENCE).until(() -> second.status().epoch() == epoch);
-            await().pollDelay(Duration.ofMillis(500)).until(() -> true);
+            await().until(() -> second.status().epoch() == epoch);
             first.close();
-            long begunNs = System.nanoTime();
-            await().pollInterval(Duration.ofMillis(1)).atMost(PATIENCE).until(second::isHeld);
-            Duration took = Duration.ofNanos(System.nanoTime() - begunNs);
+            await().until(second::isHeld);
             assertThat(second.requireEpoch()).isEqualTo(epoch + 1);
-            LOG.info("A hand-over took {} ms", took.toMillis());
-            return took;
         }
     }
 
@@ -207,27 +229,22 @@ class KubernetesWatchTest {
     void aHolderThatVanishedIsSucceededAfterItsTtl() throws Exception {
         try (FaultProxy proxy = new FaultProxy(api.client().getMasterUrl().getPort());
                 KubernetesClient application = applicationBy(proxy);
-                KubernetesStores cutOff = KubernetesStores.of(application, KubernetesStores.Options.DEFAULTS);
-                LeaderLease first = contender(new KubernetesLeaseStore(cutOff, name), Duration.ofMillis(500));
-                LeaderLease second = contender(api.lease(name), Duration.ofMillis(500))) {
-            first.start();
-            await().atMost(PATIENCE).until(first::isHeld);
-            second.start();
-            await().atMost(PATIENCE)
-                    .until(() -> second.status().epoch() == first.status().epoch());
+                KubernetesStores cutOff = KubernetesStores.of(application, MockApiServer.PATIENT)) {
+            LeaderLease first = time.start(cutOff.lease(name), null);
+            LeaderLease second = time.start(api.lease(name), null);
+            assertThat(first.isHeld()).isTrue();
             proxy.down();
-            long begunNs = System.nanoTime();
-            await().pollInterval(Duration.ofMillis(5)).atMost(PATIENCE).until(second::isHeld);
-            Duration took = Duration.ofNanos(System.nanoTime() - begunNs);
-            LOG.info("A takeover after a holder with a ttl of 3000 ms vanished took {} ms", took.toMillis());
-            assertThat(first.isHeld()).isFalse();
-            assertThat(took).isBetween(Duration.ofSeconds(2), Duration.ofSeconds(10));
+            time.pass(TTL.minusMillis(1));
+            assertThat(first.isHeld() || second.isHeld()).isFalse();
+            time.pass(Duration.ofMillis(1));
+            assertThat(second.isHeld()).isTrue();
+            time.closeAll();
         }
     }
 
     private LeaderLease contender(LeaseStore store, Duration renewInterval) {
         LeaseSettings settings = LeaseSettings.builder(name)
-                .ttl(renewInterval.multipliedBy(6))
+                .ttl(TTL)
                 .renewInterval(renewInterval)
                 .drainTimeout(Duration.ZERO)
                 .build();

@@ -59,7 +59,7 @@ class PodProcessTest {
         report(UID, ALONE, RUNNING, "{}");
         api.forgetRequests();
         process = leader.process();
-        await().until(() -> !api.requests("GET").isEmpty());
+        awaitStartupChecks(1);
         line = Files.readString(root.resolve("dev/termination-log")).strip();
     }
 
@@ -67,6 +67,11 @@ class PodProcessTest {
     void closeStores() throws Exception {
         api.faultsOver();
         api.closeStores();
+    }
+
+    /** Each new process reads its pod in the background. That request must not reach a later test. */
+    private static void awaitStartupChecks(int count) {
+        await().until(() -> api.requests("GET").size() >= count);
     }
 
     private PodProcess process() {
@@ -207,6 +212,7 @@ class PodProcessTest {
         assertThat(leader.process()).isEqualTo(process).doesNotContain(line);
         assertThat(Files.readString(root.resolve("dev/termination-log"))).isEqualTo(line + "\n");
         assertThat(standby.process()).isNotEqualTo(process);
+        awaitStartupChecks(2);
     }
 
     @Test
@@ -216,6 +222,7 @@ class PodProcessTest {
                 "proc/self/mountinfo",
                 before.replaceAll("/[^/ ]+ /dev/termination-log", "/restored /dev/termination-log"));
         assertThat(leader.process()).isNotEqualTo(process);
+        awaitStartupChecks(2);
     }
 
     @Test

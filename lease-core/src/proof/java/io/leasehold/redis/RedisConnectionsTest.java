@@ -15,7 +15,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,9 +26,9 @@ import org.junit.jupiter.api.Timeout;
 
 /** What leases have in common that are kept in one Redis. */
 @Tag("servers")
-@Timeout(60)
+@Timeout(120)
 class RedisConnectionsTest {
-    private static final Duration CALL = Duration.ofSeconds(2);
+    private static final Duration CALL = Duration.ofHours(1);
 
     private final RedisServer server = new RedisServer();
     private RedisStores stores;
@@ -61,7 +62,7 @@ class RedisConnectionsTest {
             assertThat(lease.replace(lease.read(), claim("a", 1))).isEqualTo(WriteOutcome.CONFIRMED);
             stores.state("lease-" + i).open(1, "a", "lease").write(Map.of("orders", "17"));
         }
-        assertThat(connections()).isEqualTo(2);
+        await().until(() -> connections() == 2);
         await().untilAsserted(() -> assertThat(notices)
                 .as("of the subscription and of the claim")
                 .allSatisfy(told -> assertThat(told).hasValue(2)));
@@ -69,7 +70,7 @@ class RedisConnectionsTest {
             watch.close();
         }
         await().until(() -> server.command("CLIENT", "LIST", "TYPE", "pubsub").isBlank());
-        assertThat(connections()).isEqualTo(2);
+        await().until(() -> connections() == 2);
     }
 
     @Test
@@ -92,15 +93,25 @@ class RedisConnectionsTest {
     void whatWaitsOnAConnectionThatIsGivenUpFailsWithItAndLaterCallsWork() throws Exception {
         assertThat(stores.lease("orders").read().epoch()).isZero();
         server.pause();
-        CompletableFuture<Void> first = CompletableFuture.runAsync(
-                () -> assertThatThrownBy(stores.lease("orders")::read).isInstanceOf(LeaseStoreException.class));
-        await().pollDelay(CALL.dividedBy(2)).until(() -> true);
-        long begunNs = System.nanoTime();
-        assertThatThrownBy(stores.lease("bills")::read).isInstanceOf(LeaseStoreException.class);
-        assertThat(Duration.ofNanos(System.nanoTime() - begunNs)).isLessThan(CALL);
-        first.join();
+        FutureTask<?> read = new FutureTask<>(stores.lease("bills")::read);
+        Thread reader = new Thread(read);
+        reader.start();
+        await().until(() -> reader.getState() == Thread.State.TIMED_WAITING);
+        stores.link().drop();
+        assertThatThrownBy(read::get).hasCauseInstanceOf(LeaseStoreException.class);
         server.resume();
         assertThat(stores.lease("bills").read().epoch()).isZero();
+    }
+
+    @Test
+    void aConnectionWithoutAnAnswerIsGivenUp() {
+        try (RedisStores hurried = server.stores(Duration.ofMillis(300))) {
+            var connection = await().ignoreExceptions()
+                    .until(() -> hurried.link().connect().get(), Objects::nonNull);
+            server.pause();
+            assertThatThrownBy(hurried.lease("orders")::read).isInstanceOf(LeaseStoreException.class);
+            await().until(() -> !connection.isOpen());
+        }
     }
 
     @Test

@@ -11,6 +11,11 @@ class RedisNetworkFaultsTest extends NetworkFaultsContract {
     private final String name = "test-" + UUID.randomUUID();
 
     @Override
+    protected String name() {
+        return name;
+    }
+
+    @Override
     protected int serverPort() {
         return RedisServer.shared().port();
     }

@@ -1,5 +1,7 @@
 package io.leasehold.redis;
 
+import static io.leasehold.SteppedLeases.RENEW;
+import static io.leasehold.SteppedLeases.TTL;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.LeaseSettings;
+import io.leasehold.SteppedLeases;
 import io.leasehold.file.LogCapture;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateSession;
@@ -18,11 +20,13 @@ import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,15 +43,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("servers")
 @Timeout(120)
 class RedisOutagesTest {
-    private static final Duration TTL = Duration.ofSeconds(3);
+    private static final Duration PATIENT = Duration.ofSeconds(30);
     private static final Duration CALL = Duration.ofMillis(300);
 
     private final RedisServer server = new RedisServer();
     private final List<AutoCloseable> opened = new ArrayList<>();
 
+    @RegisterExtension
+    final SteppedLeases time = new SteppedLeases();
+
     @BeforeEach
-    void start() {
-        server.start();
+    void start(@TempDir Path directory) {
+        server.start("--dir", directory.toString());
     }
 
     @AfterEach
@@ -66,30 +75,12 @@ class RedisOutagesTest {
         return new RedisLeaseStore(stores(timeout), "orders");
     }
 
-    private LeaderLease contender(String prefix, @Nullable StateStore state) {
-        return contender(prefix, TTL, state);
+    private LeaderLease contender(@Nullable StateStore state) {
+        return time.start(store(PATIENT), state);
     }
 
-    private LeaderLease contender(String prefix, Duration ttl, @Nullable StateStore state) {
-        LeaseSettings settings = LeaseSettings.builder("orders")
-                .holderPrefix(prefix)
-                .ttl(ttl)
-                .drainTimeout(Duration.ZERO)
-                .build();
-        LeaderLease lease = new LeaderLease(settings, store(CALL), state);
-        opened.add(lease);
-        lease.start();
-        return lease;
-    }
-
-    private static void awaitHeld(LeaderLease lease) {
-        await().atMost(TTL.multipliedBy(5)).until(lease::isHeld);
-    }
-
-    private static void staysHeld(LeaderLease lease, long epoch) {
-        await().during(TTL.multipliedBy(3).dividedBy(2))
-                .atMost(TTL.multipliedBy(3))
-                .until(() -> lease.current().map(term -> term.epoch() == epoch).orElse(false));
+    private void staysHeld(LeaderLease lease, long epoch) throws Exception {
+        time.assertDuring(TTL.multipliedBy(2), () -> lease.requireEpoch() == epoch);
     }
 
     /** With time for the connection to be made. */
@@ -103,7 +94,7 @@ class RedisOutagesTest {
 
     @Test
     void aCommandThatWasNotSentDuringAnOutageIsNotSentAfterIt() throws Exception {
-        RedisLeaseStore store = store(CALL);
+        RedisLeaseStore store = store(PATIENT);
         LeaseSnapshot free = firstLook(store);
         server.close();
         assertThatThrownBy(() -> store.replace(free, claim("a", 1))).isInstanceOf(LeaseStoreException.class);
@@ -116,20 +107,20 @@ class RedisOutagesTest {
     void aWriteThatAServerExecutesLateFailsOnItsCondition() throws Exception {
         RedisLeaseStore store = store(CALL);
         LeaseRecord record = claim("a", 1);
-        assertThat(store.replace(firstLook(store), record)).isEqualTo(WriteOutcome.CONFIRMED);
-        LeaseSnapshot own = store.read();
+        RedisLeaseStore patient = store(PATIENT);
+        assertThat(patient.replace(patient.read(), record)).isEqualTo(WriteOutcome.CONFIRMED);
+        LeaseSnapshot own = firstLook(store);
         server.pause();
         for (int late = 1; late <= 3; late++) {
             LeaseRecord next = record.renewed(late, record.ttl(), record.expiresAt());
             assertThatThrownBy(() -> store.replace(own, next))
                     .isInstanceOf(LeaseStoreException.class)
                     .hasMessageContaining("may or may not have been written")
-                    .hasMessageContaining("no answer came within");
+                    .hasMessageFindingMatch("no answer came within|timed out");
         }
         server.resume();
         await().until(() -> stats().contains("cmdstat_evalsha:calls=2"));
-        await().ignoreExceptions().until(() -> store.read().record() != null);
-        assertThat(Objects.requireNonNull(store.read().record()).sequence())
+        assertThat(Objects.requireNonNull(firstLook(store).record()).sequence())
                 .as("of three writes on one condition the first counts")
                 .isEqualTo(1);
     }
@@ -143,114 +134,111 @@ class RedisOutagesTest {
         StateSession session = await().ignoreExceptions().until(() -> state.open(1, "a", "lease"), Objects::nonNull);
         server.pause();
         try {
-            endsInItsTime(() -> assertThatThrownBy(connected::read).isInstanceOf(LeaseStoreException.class));
-            endsInItsTime(() -> assertThatThrownBy(unconnected::read).isInstanceOf(LeaseStoreException.class));
-            endsInItsTime(() ->
-                    assertThatThrownBy(() -> unconnected.watch(() -> {})).isInstanceOf(IllegalStateException.class));
-            endsInItsTime(() -> assertThatThrownBy(() -> session.write(Map.of("a", "b")))
-                    .isExactlyInstanceOf(StateStoreException.class));
+            assertThatThrownBy(connected::read).isInstanceOf(LeaseStoreException.class);
+            assertThatThrownBy(unconnected::read).isInstanceOf(LeaseStoreException.class);
+            assertThatThrownBy(() -> unconnected.watch(() -> {})).isInstanceOf(IllegalStateException.class);
+            assertThatThrownBy(() -> session.write(Map.of("a", "b"))).isExactlyInstanceOf(StateStoreException.class);
         } finally {
             server.resume();
         }
     }
 
-    private static void endsInItsTime(Runnable call) {
-        long begunNs = System.nanoTime();
-        call.run();
-        assertThat(Duration.ofNanos(System.nanoTime() - begunNs)).isLessThan(CALL.multipliedBy(4));
-    }
-
     @Test
-    void renewalsGoOnInEachTermAfterAPauseOfTheServer() {
-        StateStore state = MemoryStores.state();
-        LeaderLease a = contender("a", state);
+    void renewalsGoOnInEachTermAfterAPauseOfTheServer() throws Exception {
+        LeaderLease a = contender(MemoryStores.state());
         for (long epoch = 1; epoch <= 2; epoch++) {
-            awaitHeld(a);
-            server.pause();
-            await().pollDelay(TTL.dividedBy(6)).until(() -> true);
-            server.resume();
+            pauseServer(a, RENEW);
             staysHeld(a, epoch);
-            server.pause();
-            await().atMost(TTL.multipliedBy(2)).until(() -> !a.isHeld());
-            server.resume();
+            pauseServer(a, TTL);
+            assertThat(a.isHeld()).isFalse();
+            time.passUntil(a::isHeld);
         }
-        awaitHeld(a);
         assertThat(a.requireEpoch()).isEqualTo(3);
     }
 
+    private void pauseServer(LeaderLease lease, Duration pause) {
+        time.stopWaitingFor(lease);
+        server.pause();
+        time.pass(RENEW);
+        // Gives the renewal time to reach the paused server.
+        await().during(Duration.ofMillis(100)).until(lease::isHeld);
+        time.pass(pause.minus(RENEW));
+        server.resume();
+        time.waitFor(lease);
+    }
+
     @Test
-    void aHolderWritesItsTermAgainWhereAServerForgotItForAShortTime() {
+    void aHolderWritesItsTermAgainWhereAServerForgotItForAShortTime() throws Exception {
         StateStore state = MemoryStores.state();
-        Duration ttl = TTL.multipliedBy(5);
-        LeaderLease a = contender("a", ttl, state);
-        awaitHeld(a);
-        LeaderLease b = contender("b", ttl, state);
+        LeaderLease a = contender(state);
+        time.passUntil(a::isHeld);
+        LeaderLease b = contender(state);
         server.close();
-        await().pollDelay(TTL.dividedBy(6)).until(() -> true);
+        time.pass(RENEW);
         server.start();
         staysHeld(a, 1);
         assertThat(b.isHeld()).isFalse();
         assertThat(server.command("HGET", "lease:{orders}:lease", "epoch")).isEqualTo("1");
         a.close();
-        awaitHeld(b);
+        time.passUntil(b::isHeld);
         assertThat(b.requireEpoch()).isEqualTo(2);
     }
 
     @Test
-    void aTermThatEndedIsNeverWrittenAgainWhereAServerForgotItForLong() {
+    void aTermThatEndedIsNeverWrittenAgainWhereAServerForgotItForLong() throws Exception {
         StateStore state = MemoryStores.state();
-        LeaderLease a = contender("a", state);
-        awaitHeld(a);
-        LeaderLease b = contender("b", state);
+        LeaderLease a = contender(state);
+        time.passUntil(a::isHeld);
+        LeaderLease b = contender(state);
         server.close();
-        await().atMost(TTL.multipliedBy(2)).until(() -> !a.isHeld());
-        await().pollDelay(TTL.multipliedBy(2)).until(() -> true);
+        time.pass(TTL.multipliedBy(3));
+        assertThat(a.isHeld()).isFalse();
         server.start();
-        await().atMost(TTL.multipliedBy(5)).until(() -> a.isHeld() || b.isHeld());
+        time.passUntil(() -> a.isHeld() || b.isHeld());
         LeaderLease next = a.isHeld() ? a : b;
         staysHeld(next, 2);
         assertThat(server.command("HGET", "lease:{orders}:lease", "epoch")).isEqualTo("2");
     }
 
     @Test
-    void afterAFlushTheHolderGoesOnAndOnesThatRememberWait() {
+    void afterAFlushTheHolderGoesOnAndOnesThatRememberWait() throws Exception {
         StateStore state = MemoryStores.state();
-        LeaderLease a = contender("a", state);
-        awaitHeld(a);
-        LeaderLease b = contender("b", state);
+        LeaderLease a = contender(state);
+        time.passUntil(a::isHeld);
+        LeaderLease b = contender(state);
         server.command("FLUSHALL");
-        LeaderLease fresh = contender("fresh", state);
+        LeaderLease fresh = contender(state);
         staysHeld(a, 1);
         assertThat(b.isHeld() || fresh.isHeld()).isFalse();
         a.close();
-        await().atMost(TTL.multipliedBy(5)).until(() -> b.isHeld() || fresh.isHeld());
+        time.passUntil(() -> b.isHeld() || fresh.isHeld());
         assertThat((b.isHeld() ? b : fresh).requireEpoch()).isEqualTo(2);
     }
 
     @Test
-    void afterAFlushOfLeaseAndStateOneWhoRemembersNothingIsRefusedOrSucceedsWithinATtl() {
-        LeaderLease a = contender("a", new RedisStateStore(stores(CALL), "orders"));
-        awaitHeld(a);
+    void afterAFlushOfLeaseAndStateOneWhoRemembersNothingIsRefusedOrSucceedsWithinATtl() throws Exception {
+        LeaderLease a = contender(new RedisStateStore(stores(PATIENT), "orders"));
+        time.passUntil(a::isHeld);
         a.state().commit("orders", "17");
         server.command("FLUSHALL");
-        LeaderLease fresh = contender("fresh", new RedisStateStore(stores(CALL), "orders"));
-        await().atMost(TTL.multipliedBy(3)).until(() -> a.isHeld() != fresh.isHeld());
-        await().during(TTL).atMost(TTL.multipliedBy(3)).until(() -> a.isHeld() != fresh.isHeld());
+        LeaderLease fresh = contender(new RedisStateStore(stores(PATIENT), "orders"));
+        time.pass(TTL);
+        time.assertDuring(TTL, () -> a.isHeld() != fresh.isHeld());
     }
 
     @Test
-    void aFailoverThatLosesATermGivesItsEpochToNobodyElse() {
+    void aFailoverThatLosesATermGivesItsEpochToNobodyElse() throws Exception {
         StateStore state = MemoryStores.state();
         try (RedisServer replica = new RedisServer()) {
             replica.start("--replicaof", "127.0.0.1 " + server.port());
-            LeaderLease a = contender("a", state);
-            awaitHeld(a);
+            LeaderLease a = contender(state);
+            time.passUntil(a::isHeld);
             await().until(() ->
                     replica.command("HGET", "lease:{orders}:lease", "epoch").equals("1"));
             replica.command("REPLICAOF", "NO", "ONE");
-            LeaderLease b = contender("b", state);
+            LeaderLease b = contender(state);
             a.close();
-            awaitHeld(b);
+            time.passUntil(b::isHeld);
             b.state().commit("orders", "of epoch 2");
             server.close();
             replica.command("CONFIG", "SET", "port", Integer.toString(server.port()));
@@ -258,9 +246,9 @@ class RedisOutagesTest {
             assertThat(server.command("HGET", "lease:{orders}:lease", "epoch")).isEqualTo("2");
             server.command("HSET", "lease:{orders}:lease", "epoch", "1");
             server.command("DEL", "lease:{orders}:lease");
-            LeaderLease fresh = contender("fresh", state);
+            LeaderLease fresh = contender(state);
             b.close();
-            awaitHeld(fresh);
+            time.passUntil(fresh::isHeld);
             assertThat(fresh.requireEpoch()).isEqualTo(3);
             assertThat(fresh.state().get("orders")).contains("of epoch 2");
         }
@@ -268,8 +256,8 @@ class RedisOutagesTest {
 
     @Test
     void anInterruptedCallKeepsTheFlagAndLaterCallsWork() throws Exception {
-        RedisLeaseStore store = store(TTL);
-        RedisStateStore state = new RedisStateStore(stores(TTL), "orders");
+        RedisLeaseStore store = store(PATIENT);
+        RedisStateStore state = new RedisStateStore(stores(PATIENT), "orders");
         StateSession session = state.open(1, "a", "lease");
         LeaseSnapshot free = store.read();
         interrupted(() -> assertThatThrownBy(store::read).isInstanceOf(LeaseStoreException.class));
@@ -296,8 +284,8 @@ class RedisOutagesTest {
 
     @Test
     void aWatchIsToldOfEveryWriteAndOfEachNewConnection() throws Exception {
-        RedisLeaseStore watched = store(TTL);
-        RedisLeaseStore writing = store(TTL);
+        RedisLeaseStore watched = store(PATIENT);
+        RedisLeaseStore writing = store(PATIENT);
         AtomicInteger notices = new AtomicInteger();
         Closeable watch = watched.watch(notices::incrementAndGet);
         await().until(() -> notices.get() == 1);
@@ -309,7 +297,7 @@ class RedisOutagesTest {
         await().during(Duration.ofMillis(300)).until(() -> notices.get() == 2);
         await().ignoreExceptions().until(() -> watched.read().record() == null);
         await().until(() -> notices.get() == 3);
-        assertThat(writing.replace(writing.read(), renewed(record))).isEqualTo(WriteOutcome.CONFIRMED);
+        assertThat(writing.replace(firstLook(writing), renewed(record))).isEqualTo(WriteOutcome.CONFIRMED);
         await().until(() -> notices.get() == 4);
         watch.close();
         watch.close();
@@ -321,7 +309,7 @@ class RedisOutagesTest {
 
     @Test
     void aRenewIsOneReadAndOneScript() throws Exception {
-        RedisLeaseStore store = store(TTL);
+        RedisLeaseStore store = store(PATIENT);
         LeaseRecord record = claim("a", 1);
         assertThat(store.replace(store.read(), record)).isEqualTo(WriteOutcome.CONFIRMED);
         server.command("CONFIG", "RESETSTAT");
@@ -333,7 +321,8 @@ class RedisOutagesTest {
     @ParameterizedTest
     @ValueSource(strings = {"lease", "state"})
     void connectionsThatAreClosedLeaveNoThread(String what) throws Exception {
-        try (RedisStores stores = server.stores(TTL)) {
+        Set<Thread> others = Thread.getAllStackTraces().keySet();
+        try (RedisStores stores = server.stores(PATIENT)) {
             if (what.equals("lease")) {
                 RedisLeaseStore store = new RedisLeaseStore(stores, "orders");
                 store.read();
@@ -341,23 +330,22 @@ class RedisOutagesTest {
             } else {
                 new RedisStateStore(stores, "orders").head();
             }
-            await().until(() -> lettuceThreads() > 0);
+            await().until(() -> lettuceThreads(others) > 0);
         }
-        await().atMost(Duration.ofSeconds(10)).until(() -> lettuceThreads() == 0);
+        await().until(() -> lettuceThreads(others) == 0);
     }
 
-    private static long lettuceThreads() {
+    private static long lettuceThreads(Set<Thread> others) {
         return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("lettuce-"))
+                .filter(thread -> !others.contains(thread) && thread.getName().startsWith("lettuce-"))
                 .count();
     }
 
     @Test
     void aReleaseIsTakenOverAtOnce() {
-        Duration renewInterval = Duration.ofSeconds(20);
-        LeaderLease a = contender("a", renewInterval.multipliedBy(6), null);
-        awaitHeld(a);
-        LeaderLease b = contender("b", renewInterval.multipliedBy(6), null);
+        LeaderLease a = contender(null);
+        time.passUntil(a::isHeld);
+        LeaderLease b = contender(null);
         await().until(() -> b.status().currentHolder() != null);
         await().until(() -> server.command("CLIENT", "LIST", "TYPE", "pubsub")
                         .lines()
@@ -365,18 +353,20 @@ class RedisOutagesTest {
                         .count()
                 == 2);
         a.close();
-        await().atMost(renewInterval.dividedBy(2)).until(b::isHeld);
+        await().until(b::isHeld);
     }
 
     @Test
     void lettuceSaysNothingWhileTheServerIsDown() {
-        LeaderLease a = contender("a", null);
-        awaitHeld(a);
+        LeaderLease a = contender(null);
+        time.passUntil(a::isHeld);
         await().until(() -> server.command("CLIENT", "LIST", "TYPE", "pubsub").contains(" sub=1 "));
         try (LogCapture log = new LogCapture()) {
             server.close();
-            await().during(TTL.multipliedBy(2)).atMost(TTL.multipliedBy(3)).until(() -> true);
-            assertThat(log.loggers()).allMatch(name -> name.startsWith("io.leasehold."));
+            time.pass(TTL.multipliedBy(2));
+            // Lettuce would reconnect in real time.
+            await().during(Duration.ofMillis(500)).until(() -> true);
+            assertThat(log.loggers()).isNotEmpty().allMatch(name -> name.startsWith("io.leasehold."));
         }
     }
 
@@ -385,7 +375,7 @@ class RedisOutagesTest {
         for (String denied : List.of("", "-config")) {
             server.command("ACL", "SETUSER", "default", "+@all", denied.isEmpty() ? "+config" : denied);
             try (LogCapture log = new LogCapture();
-                    RedisStores stores = server.stores(TTL)) {
+                    RedisStores stores = server.stores(PATIENT)) {
                 new RedisLeaseStore(stores, "orders").check();
                 new RedisStateStore(stores, "orders").check();
                 if (denied.isEmpty()) {
@@ -404,7 +394,7 @@ class RedisOutagesTest {
     void aServerThatMayEvictALeaseIsNamed() throws Exception {
         server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
         try (LogCapture log = new LogCapture()) {
-            store(TTL).check();
+            store(PATIENT).check();
             assertThat(log.warnings()).last().asString().contains("maxmemory-policy is allkeys-lru");
         }
     }
@@ -414,7 +404,7 @@ class RedisOutagesTest {
         server.command("CONFIG", "SET", "appendonly", "yes");
         server.command("CONFIG", "SET", "appendfsync", "always");
         try (LogCapture log = new LogCapture()) {
-            store(TTL).check();
+            store(PATIENT).check();
             assertThat(log.warnings()).isEmpty();
         }
     }

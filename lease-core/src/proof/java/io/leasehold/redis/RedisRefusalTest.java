@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.faults.Ports;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import io.lettuce.core.RedisURI;
 import java.io.Closeable;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -78,7 +81,7 @@ class RedisRefusalTest {
 
     @Test
     void aReplica() throws Exception {
-        SERVER.command("REPLICAOF", "127.0.0.1", "1");
+        SERVER.command("REPLICAOF", "127.0.0.1", Integer.toString(Ports.reserve()));
         try {
             refusesAWrite("This server is a replica now");
             set("replica-serve-stale-data", "no");
@@ -263,9 +266,9 @@ class RedisRefusalTest {
     }
 
     @Test
-    void aNodeOfAClusterWithoutSlots() {
+    void aNodeOfAClusterWithoutSlots(@TempDir Path directory) {
         try (RedisServer node = new RedisServer()) {
-            node.start("--cluster-enabled", "yes", "--cluster-config-file", "nodes-" + node.port() + ".conf");
+            node.start("--cluster-enabled", "yes", "--dir", directory.toString());
             try (RedisStores alone = node.stores(PATIENCE)) {
                 RedisLeaseStore there = new RedisLeaseStore(alone, "orders");
                 assertThatThrownBy(there::read)

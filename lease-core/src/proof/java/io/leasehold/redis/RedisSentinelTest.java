@@ -9,11 +9,13 @@ import io.leasehold.NotHolderException;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
 import io.lettuce.core.RedisURI;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -25,9 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("servers")
 @Timeout(180)
 class RedisSentinelTest {
-    private static final Duration TTL = Duration.ofSeconds(3);
-    private static final Duration CALL = Duration.ofMillis(250);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration RENEW = Duration.ofMillis(200);
+    private static final Duration CALL = Duration.ofSeconds(10);
 
     @TempDir
     Path directory;
@@ -41,15 +42,16 @@ class RedisSentinelTest {
     void start() throws Exception {
         master.start();
         replica.start("--replicaof", "127.0.0.1", Integer.toString(master.port()));
-        await().atMost(PATIENCE)
-                .until(() -> replica.command("INFO", "replication").contains("master_link_status:up"));
+        awaitServer().until(() -> replica.command("INFO", "replication").contains("master_link_status:up"));
         Path configuration = Files.writeString(directory.resolve("sentinel.conf"), """
                 sentinel monitor main 127.0.0.1 %d 1
-                sentinel down-after-milliseconds main 1000
+                sentinel down-after-milliseconds main 60000
                 sentinel failover-timeout main 5000
                 """.formatted(master.port()));
         sentinel.startSentinel(configuration);
-        await().atMost(PATIENCE)
+        // Redis 7 and later: poll often, and do not suspend failovers after a pause of the process.
+        sentinel.command("SENTINEL", "DEBUG", "info-period", "200", "publish-period", "200", "tilt-trigger", "60000");
+        awaitServer()
                 .until(() -> sentinel.command("INFO", "sentinel")
                         .contains("status=ok,address=127.0.0.1:" + master.port() + ",slaves=1"));
     }
@@ -75,7 +77,8 @@ class RedisSentinelTest {
         LeaderLease lease = new LeaderLease(
                 LeaseSettings.builder("orders")
                         .holderPrefix(prefix)
-                        .ttl(TTL)
+                        .ttl(Duration.ofHours(1))
+                        .renewInterval(RENEW)
                         .drainTimeout(Duration.ZERO)
                         .build(),
                 stores.lease("orders"),
@@ -98,22 +101,26 @@ class RedisSentinelTest {
         }
     }
 
+    /** A sentinel disconnects all clients of a server whose role it changes. */
+    private static ConditionFactory awaitServer() {
+        return await().ignoreException(UncheckedIOException.class);
+    }
+
     private static String stateOf(RedisServer server) {
         return server.command("HGET", "lease:{orders}:state", "entry:orders");
     }
 
     private void awaitReplicated(String value) {
-        await().atMost(PATIENCE).until(() -> stateOf(replica).equals(value));
+        awaitServer().until(() -> stateOf(replica).equals(value));
     }
 
     private void awaitTheReplicaAsMaster() {
-        await().atMost(PATIENCE)
-                .until(() -> replica.command("INFO", "replication").contains("role:master"));
+        awaitServer().until(() -> replica.command("INFO", "replication").contains("role:master"));
     }
 
     /** The former master takes writes for seconds yet, and they are lost: only what its successor has counts. */
     private void awaitCommitThatIsKept(LeaderLease one, LeaderLease other) {
-        await().atMost(PATIENCE)
+        awaitServer()
                 .until(() -> (commits(one, "18") || commits(other, "18"))
                         && stateOf(replica).equals("18"));
     }
@@ -121,32 +128,33 @@ class RedisSentinelTest {
     @Test
     void sentinelsAreAskedForTheMasterAndTheLeaseFollowsItWithItsState() {
         LeaderLease first = contender("first");
-        await().atMost(PATIENCE).until(() -> commits(first, "17"));
+        await().until(() -> commits(first, "17"));
         LeaderLease second = contender("second");
         awaitReplicated("17");
-        await().atMost(PATIENCE)
-                .until(() -> sentinel.command("SENTINEL", "FAILOVER", "main").equals("+OK"));
+        await().until(() -> sentinel.command("SENTINEL", "FAILOVER", "main").equals("+OK"));
         awaitTheReplicaAsMaster();
         awaitCommitThatIsKept(first, second);
-        await().atMost(PATIENCE)
-                .until(() -> master.command("INFO", "replication").contains("role:slave"));
-        await().during(TTL).atMost(PATIENCE).until(() -> first.isHeld() != second.isHeld());
+        awaitServer().until(() -> master.command("INFO", "replication").contains("role:slave"));
+        await().during(RENEW.multipliedBy(3)).until(() -> first.isHeld() != second.isHeld());
         LeaderLease leader = first.isHeld() ? first : second;
+        await().until(() -> commits(leader, "18"));
         leader.stepDown();
         LeaderLease next = leader == first ? second : first;
-        await().atMost(PATIENCE).until(() -> commits(next, "19"));
+        await().until(() -> commits(next, "19"));
         assertThat(next.state().get("orders")).contains("19");
     }
 
     @Test
     void aMasterThatDiesIsFollowedByTheOneThatSentinelsName() {
         LeaderLease first = contender("first");
-        await().atMost(PATIENCE).until(() -> commits(first, "17"));
+        await().until(() -> commits(first, "17"));
         LeaderLease second = contender("second");
         awaitReplicated("17");
         master.close();
+        assertThat(sentinel.command("SENTINEL", "SET", "main", "down-after-milliseconds", "1000"))
+                .isEqualTo("+OK");
         awaitTheReplicaAsMaster();
         awaitCommitThatIsKept(first, second);
-        await().during(TTL).atMost(PATIENCE).until(() -> first.isHeld() != second.isHeld());
+        await().during(RENEW.multipliedBy(3)).until(() -> first.isHeld() != second.isHeld());
     }
 }

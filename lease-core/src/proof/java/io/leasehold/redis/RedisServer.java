@@ -3,6 +3,7 @@ package io.leasehold.redis;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
+import io.leasehold.faults.Ports;
 import io.lettuce.core.RedisURI;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ public final class RedisServer implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static @Nullable RedisServer shared;
 
-    private final int port = freePort();
+    private final int port = Ports.reserve();
     private @Nullable Process process;
 
     /** The one server that tests share which do it no harm. */
@@ -42,7 +42,8 @@ public final class RedisServer implements AutoCloseable {
 
     public void start(String... options) {
         forget();
-        List<String> all = new ArrayList<>(List.of("--save", "", "--appendonly", "no"));
+        List<String> all =
+                new ArrayList<>(List.of("--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0"));
         all.addAll(List.of(
                 "--dir",
                 System.getProperty("java.io.tmpdir"),
@@ -177,13 +178,5 @@ public final class RedisServer implements AutoCloseable {
             text.append((char) answer.read());
         }
         return text.toString();
-    }
-
-    private static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

@@ -6,16 +6,17 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 
 /** One connection through a {@link FaultProxy}. Safe for use by several threads. */
 final class FaultLink {
     private static final int CHUNK = 1 << 16;
 
-    /** How the API server, Redis and PostgreSQL are asked for notices. */
-    private static final Pattern NOTICES = Pattern.compile("watch=true|SUBSCRIBE|listen ");
+    /** How the API server and Redis are asked for notices. */
+    private static final Pattern NOTICES = Pattern.compile("watch=true|SUBSCRIBE");
 
     private final FaultProxy proxy;
     private final Socket client;
@@ -23,7 +24,7 @@ final class FaultLink {
     private final ByteArrayOutputStream held = new ByteArrayOutputStream();
     private boolean holding;
     private boolean clientIsGone;
-    private volatile long requestedAtNs = System.nanoTime();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile boolean forNotices;
 
     FaultLink(FaultProxy proxy, Socket client, Socket server) throws IOException {
@@ -39,13 +40,13 @@ final class FaultLink {
         FaultProxy.daemon("proxy-replies", this::replies);
     }
 
-    synchronized void hold() {
-        holding = true;
+    Future<Void> disconnectClient() throws IOException {
+        client.shutdownOutput();
+        return ended;
     }
 
-    /** Whether the client has asked for notices, and for nothing more for so long. */
-    boolean carriesNotices(Duration quiet) {
-        return forNotices && System.nanoTime() - requestedAtNs > quiet.toNanos();
+    boolean carriesNotices() {
+        return forNotices;
     }
 
     synchronized boolean holdsSomething() {
@@ -83,9 +84,9 @@ final class FaultLink {
     }
 
     private synchronized void request(byte[] sent) throws IOException {
-        requestedAtNs = System.nanoTime();
-        forNotices |=
-                NOTICES.matcher(new String(sent, StandardCharsets.ISO_8859_1)).find();
+        String text = new String(sent, StandardCharsets.ISO_8859_1);
+        forNotices |= NOTICES.matcher(text).find();
+        holding |= proxy.holds(text);
         if (holding) {
             held.write(sent);
         } else {
@@ -115,12 +116,13 @@ final class FaultLink {
             Thread.currentThread().interrupt();
         }
         close(client);
+        ended.complete(null);
     }
 
     private void reply(byte[] chunk, int length) throws IOException, InterruptedException {
         OutputStream out = client.getOutputStream();
         int passed = 0;
-        while (passed < length && proxy.drips()) {
+        while (passed < length && proxy.drips(passed == length - 1)) {
             out.write(chunk, passed++, 1);
         }
         out.write(chunk, passed, length - passed);

@@ -10,8 +10,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A TCP proxy before a server on this host, that loses, delays and holds up what passes. Safe for use by several threads.
@@ -19,14 +23,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class FaultProxy implements AutoCloseable {
     private static final InetAddress LOCAL = InetAddress.getLoopbackAddress();
 
-    /** What comes so long after a client's last request is no answer. */
-    private static final Duration ANSWERED = Duration.ofMillis(700);
-
     private final int target;
     private final List<FaultLink> links = new CopyOnWriteArrayList<>();
     private final ServerSocket listening = new ServerSocket(0, 50, LOCAL);
     private volatile boolean down;
-    private boolean holding;
+    private final AtomicReference<@Nullable String> toHold = new AtomicReference<>();
+    private final AtomicInteger refused = new AtomicInteger();
+    private volatile boolean dripped;
     private volatile boolean swallowing;
     private final AtomicBoolean cutting = new AtomicBoolean();
     private volatile boolean swallowingNotices;
@@ -74,12 +77,12 @@ public final class FaultProxy implements AutoCloseable {
         cutting.set(true);
     }
 
-    /** From now on what the server says unasked is lost, on every connection; none is closed, and requests are answered. */
+    /** From now on replies are lost on connections that have subscribed to notices; none is closed. */
     public void swallowNotices() {
         swallowingNotices = true;
     }
 
-    /** From now on replies pass one byte at a time, on every connection, with such a pause before each. */
+    /** From now on replies pass one byte at a time, on every connection, with such a pause before each, and never end. */
     public void drip(Duration pause) {
         dripPause = pause;
         dripping = new CountDownLatch(1);
@@ -90,13 +93,33 @@ public final class FaultProxy implements AutoCloseable {
         return repliesLost;
     }
 
-    /**
-     * From now on what clients send waits here, even when they close the connection; once something waits, connections that
-     * are new pass it by.
-     */
-    public synchronized void holdRequests() {
-        holding = true;
-        links.forEach(FaultLink::hold);
+    /** How many connections were cut at once because the server was down. */
+    public int refused() {
+        return refused.get();
+    }
+
+    /** Whether a reply has begun to drip. */
+    public boolean hasDripped() {
+        return dripped;
+    }
+
+    /** The next request that contains the text waits here, even if its client disconnects. Other connections are not affected. */
+    public void holdNextRequest(String text) {
+        toHold.set(text);
+    }
+
+    boolean holds(String request) {
+        String text = toHold.get();
+        return text != null && request.contains(text) && toHold.compareAndSet(text, null);
+    }
+
+    /** Disconnects the client of the held request. The result completes when the server has answered or dropped that request. */
+    public Future<Void> disconnectHeldClient() throws IOException {
+        return links.stream()
+                .filter(FaultLink::holdsSomething)
+                .findFirst()
+                .orElseThrow()
+                .disconnectClient();
     }
 
     /** Whether something waits. */
@@ -106,7 +129,7 @@ public final class FaultProxy implements AutoCloseable {
 
     /** What waits reaches the server, and nothing waits any more. */
     public synchronized void deliver() throws IOException {
-        holding = false;
+        toHold.set(null);
         for (FaultLink link : links) {
             link.deliver();
         }
@@ -129,6 +152,7 @@ public final class FaultProxy implements AutoCloseable {
     @Override
     public void close() throws IOException {
         down();
+        dripping.countDown();
         listening.close();
     }
 
@@ -139,7 +163,7 @@ public final class FaultProxy implements AutoCloseable {
             link.cut();
             return false;
         }
-        if (swallowing || (swallowingNotices && link.carriesNotices(ANSWERED))) {
+        if (swallowing || (swallowingNotices && link.carriesNotices())) {
             countLost();
             return false;
         }
@@ -147,8 +171,11 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /** Waits before a byte of a reply, if there is to be a pause; returns whether there was one, all of it. */
-    boolean drips() throws InterruptedException {
-        return !dripping.await(dripPause.toMillis(), TimeUnit.MILLISECONDS);
+    boolean drips(boolean last) throws InterruptedException {
+        if (dripping.getCount() > 0) {
+            dripped = true;
+        }
+        return !dripping.await(last ? Long.MAX_VALUE : dripPause.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private synchronized void countLost() {
@@ -169,14 +196,13 @@ public final class FaultProxy implements AutoCloseable {
 
     private synchronized void connect(Socket client) throws IOException {
         if (down) {
+            refused.incrementAndGet();
             client.close();
             return;
         }
         try {
             FaultLink link = new FaultLink(this, client, new Socket(LOCAL, target));
-            if (holding && !holdsRequests()) {
-                link.hold();
-            }
+
             links.add(link);
             link.start();
         } catch (IOException e) {

@@ -15,10 +15,10 @@ class FaultProxyTest {
         InetAddress local = InetAddress.getLoopbackAddress();
         try (ServerSocket server = new ServerSocket(0, 10, local);
                 FaultProxy proxy = new FaultProxy(server.getLocalPort())) {
-            proxy.holdRequests();
+            proxy.holdNextRequest("a");
             try (Socket first = new Socket(local, proxy.port());
                     Socket ofFirst = server.accept()) {
-                first.getOutputStream().write(1);
+                first.getOutputStream().write('a');
                 await().until(proxy::holdsRequests);
                 try (Socket second = new Socket(local, proxy.port());
                         Socket ofSecond = server.accept()) {
@@ -27,7 +27,7 @@ class FaultProxyTest {
                 }
                 assertThat(ofFirst.getInputStream().available()).isZero();
                 proxy.deliver();
-                assertThat(ofFirst.getInputStream().read()).isOne();
+                assertThat(ofFirst.getInputStream().read()).isEqualTo('a');
             }
         }
     }

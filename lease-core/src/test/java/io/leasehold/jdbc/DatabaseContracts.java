@@ -31,13 +31,13 @@ abstract class DatabaseContracts {
     }
 
     private ConditionalLeaseStore openLease() {
-        ConditionalLeaseStore store = new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).lease(name);
+        ConditionalLeaseStore store = new JdbcStores(database.pool(), TestDatabase.PATIENT).lease(name);
         opened.add(store);
         return store;
     }
 
     private ConditionalStateStore openState() {
-        return new JdbcStores(database.pool(), JdbcStores.Options.DEFAULTS).state(name);
+        return new JdbcStores(database.pool(), TestDatabase.PATIENT).state(name);
     }
 
     @AfterEach

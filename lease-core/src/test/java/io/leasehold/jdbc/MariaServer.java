@@ -1,9 +1,8 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.Requirements;
+import io.leasehold.faults.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -61,12 +60,14 @@ public final class MariaServer {
                             user,
                             "--datadir=" + data,
                             "--auth-root-authentication-method=normal",
+                            "--innodb-log-file-size=8M",
+                            "--innodb-flush-log-at-trx-commit=0",
                             "--skip-test-db"));
-            if (!install.waitFor(60, TimeUnit.SECONDS) || install.exitValue() != 0) {
+            if (!install.waitFor(5, TimeUnit.MINUTES) || install.exitValue() != 0) {
                 throw new IllegalStateException(
                         "MariaDB could not be set up: " + Files.readString(directory.resolve("log")));
             }
-            int port = freePort();
+            int port = Ports.reserve();
             Process server = begin(
                     directory,
                     List.of(
@@ -81,6 +82,7 @@ public final class MariaServer {
                             "--max-connections=200",
                             "--innodb-flush-log-at-trx-commit=0",
                             "--innodb-doublewrite=OFF",
+                            "--innodb-log-file-size=8M",
                             "--skip-name-resolve"));
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server, directory)));
             awaitServer(server, port);
@@ -100,12 +102,6 @@ public final class MariaServer {
         // A server that starts deletes the temporary tables of all others that have the same directory for them.
         builder.environment().put("TMPDIR", directory.toString());
         return builder.start();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private static void awaitServer(Process server, int port) {

@@ -2,6 +2,7 @@ package io.leasehold.jdbc;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.leasehold.faults.Ports;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ public final class PostgresServer {
                     .setOverrideWorkingDirectory(
                             Path.of("target", "embedded-postgres").toFile())
                     .setServerConfig("max_connections", "200")
+                    .setPort(Ports.reserve())
                     .setPGStartupWait(Duration.ofMinutes(1))
                     .start();
         } catch (IOException e) {

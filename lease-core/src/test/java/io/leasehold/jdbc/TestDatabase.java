@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -19,6 +20,11 @@ enum TestDatabase {
     H2_MEMORY,
     H2_FILE;
 
+    /** The default options with a timeout that a slow machine does not reach. */
+    static final JdbcStores.Options PATIENT =
+            new JdbcStores.Options("lease", "lease_state", Duration.ofSeconds(30), true);
+
+    private static final String H2_LOCKS = ";DEFAULT_LOCK_TIMEOUT=15000";
     private static final int POOL = 24;
 
     /** The address that a driver connects to. */
@@ -26,8 +32,8 @@ enum TestDatabase {
         return switch (this) {
             case POSTGRESQL -> PostgresServer.url();
             case MARIADB -> MariaServer.url();
-            case H2_MEMORY -> "jdbc:h2:mem:leasehold;DB_CLOSE_DELAY=-1";
-            case H2_FILE -> H2Files.url();
+            case H2_MEMORY -> "jdbc:h2:mem:leasehold;DB_CLOSE_DELAY=-1" + H2_LOCKS;
+            case H2_FILE -> H2Files.url() + H2_LOCKS;
         };
     }
 

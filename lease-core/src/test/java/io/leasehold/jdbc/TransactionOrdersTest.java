@@ -173,7 +173,7 @@ class TransactionOrdersTest {
 
     private static void play(List<Step> order, Ending ending) throws SQLException {
         String name = TestDatabase.newName();
-        StateStore states = new JdbcStores(POOL, JdbcStores.Options.DEFAULTS).state(name);
+        StateStore states = new JdbcStores(POOL, TestDatabase.PATIENT).state(name);
         StateSession leader = states.open(1, "leader", "lease");
         StateSession successor = leader;
         Map<String, Transaction> begun = new HashMap<>();

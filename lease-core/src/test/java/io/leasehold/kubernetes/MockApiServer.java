@@ -1,8 +1,11 @@
 package io.leasehold.kubernetes;
 
+import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
+import io.fabric8.kubernetes.api.model.WatchEvent;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.fabric8.mockwebserver.Context;
 import io.fabric8.mockwebserver.MockWebServer;
 import io.fabric8.mockwebserver.http.Buffer;
@@ -16,11 +19,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +77,7 @@ public final class MockApiServer implements AutoCloseable {
     private record Rule(Predicate<Request> concerns, Fault fault) {}
 
     /** Long enough for a machine that is busy with other tests. */
-    private static final KubernetesStores.Options PATIENT = new KubernetesStores.Options(null, Duration.ofSeconds(10));
+    static final KubernetesStores.Options PATIENT = new KubernetesStores.Options(null, Duration.ofSeconds(10));
 
     /** Held here, or its level would be forgotten with it: it tells of every request. */
     private static final Logger REQUEST_LOG = Logger.getLogger(MockWebServer.class.getName());
@@ -81,7 +87,7 @@ public final class MockApiServer implements AutoCloseable {
     private final KubernetesMockServer server;
     private final KubernetesClient client;
     private final List<Rule> rules = new CopyOnWriteArrayList<>();
-    private final List<Request> requests = new CopyOnWriteArrayList<>();
+    private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
     private final List<AutoCloseable> opened = new ArrayList<>();
     private @Nullable KubernetesStores patient;
 
@@ -93,19 +99,43 @@ public final class MockApiServer implements AutoCloseable {
             public MockResponse dispatch(RecordedRequest recorded) {
                 Request request =
                         new Request(recorded.getMethod(), recorded.getPath(), recorded.getUtf8Body(), recorded);
+                Usual usual =
+                        asked -> isHttpWatch(asked) ? events(objects, asked) : objects.dispatch(asked.toDispatch());
+                // A test that has seen the request may change the rules.
+                List<Rule> current = List.copyOf(rules);
                 requests.add(request);
-                for (Rule rule : rules) {
+                for (Rule rule : current) {
                     if (rule.concerns.test(request)) {
-                        return rule.fault.answer(request, asked -> objects.dispatch(asked.toDispatch()));
+                        return rule.fault.answer(request, usual);
                     }
                 }
-                return objects.dispatch(request.toDispatch());
+                return usual.answer(request);
             }
         };
         server = new KubernetesMockServer(
                 new Context(), new MockWebServer(), new HashMap<>(), new UnhinderedDispatcher(dispatcher), false);
         server.init();
         client = server.createClient();
+        client.getConfiguration().setWatchReconnectInterval(100);
+    }
+
+    private static boolean isHttpWatch(Request request) {
+        return request.path().contains("watch=true")
+                && !request.header("Upgrade").equalsIgnoreCase("websocket");
+    }
+
+    /**
+     * The client falls back to plain HTTP if its WebSocket handshake fails. A real API server supports both, fabric8's only
+     * WebSockets. This answer has an event for each current object and then ends, so the client asks again.
+     */
+    private static MockResponse events(KubernetesCrudDispatcher objects, Request watch) {
+        String list = objects.handleGet(watch.path().replace("watch=true", "watch=false"))
+                .getBody()
+                .readUtf8();
+        String events = Serialization.unmarshal(list, GenericKubernetesResourceList.class).getItems().stream()
+                .map(object -> Serialization.asJson(new WatchEvent(object, "ADDED")) + "\n")
+                .collect(Collectors.joining());
+        return new MockResponse().setResponseCode(200).setBody(events);
     }
 
     /** A name that no other test uses. */
@@ -133,7 +163,7 @@ public final class MockApiServer implements AutoCloseable {
     /** One client for all stores that no test wants to have another. */
     private KubernetesStores patient() {
         if (patient == null) {
-            patient = connect(PATIENT);
+            patient = KubernetesStores.of(client, PATIENT);
         }
         return patient;
     }
@@ -196,12 +226,14 @@ public final class MockApiServer implements AutoCloseable {
             store.close();
         }
         opened.clear();
-        patient = null;
     }
 
     @Override
     public void close() throws Exception {
         closeStores();
+        if (patient != null) {
+            patient.close();
+        }
         client.close();
         server.destroy();
     }

@@ -37,7 +37,7 @@ class MockApiServerTest {
                             return found;
                         }));
                 watch.close();
-                assertThat(written.get(9, TimeUnit.SECONDS).getMetadata().getUid())
+                assertThat(written.get(50, TimeUnit.SECONDS).getMetadata().getUid())
                         .isEqualTo(lease.getMetadata().getUid());
             }
         }

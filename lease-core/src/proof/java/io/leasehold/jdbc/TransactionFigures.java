@@ -18,14 +18,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** What the fence costs: transactions a second on a PostgreSQL that writes to its disk, with it and without. */
-@Tag("servers")
-@EnabledIfSystemProperty(named = "leasehold.figures", matches = "true")
-class TransactionFiguresTest {
+/** What the fence costs: transactions a second on a PostgreSQL that writes to its disk, with it and without. Runs only when named. */
+class TransactionFigures {
     private static final Duration ROUND = Duration.ofMillis(300);
     private static final int WARM_UP = 10;
     private static final int ROUNDS = 30;
