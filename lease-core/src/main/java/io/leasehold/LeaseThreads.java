@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +43,7 @@ final class LeaseThreads {
     private final Turns begins;
     private volatile List<LeaseRunner> runners = List.of();
     private volatile @Nullable Thread timer;
+    private final AtomicBoolean warm = new AtomicBoolean();
 
     /** Whether the timer has looked at everybody, and rests; whoever comes before that wakes it in any case. */
     private volatile boolean resting;
@@ -150,6 +152,13 @@ final class LeaseThreads {
             timer = null;
         }
         return timer != null;
+    }
+
+    /** Starts the warm-up in the background, once. */
+    void warmUp() {
+        if (warm.compareAndSet(false, true)) {
+            workers.execute(WarmUp::run);
+        }
     }
 
     /** Logs a failure that must not end the thread it came up on, not even where there is no memory to log it. */
