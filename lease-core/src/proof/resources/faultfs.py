@@ -13,6 +13,7 @@ CONTROL is a file read at every call; it holds one mode, and is replaced by a re
     stale         opens for reading and listings show what this mount saw before the mode was set
     lost-rename   a rename is done and then answered with EIO          lost-link   the same for hard links
     torn:N        a write stores its first N bytes and answers EIO
+A call that waits creates the file CONTROL.hanging.
 Two mounts of one backing directory are two hosts. It ends with its standard input, or by: fusermount3 -u MOUNTPOINT
 """
 import errno
@@ -59,6 +60,7 @@ class FaultFs(Operations):
     def enter(self, op, path, kind='change'):
         mode = self.mode()
         while self.hangs(mode, op, path):
+            open(self.control + '.hanging', 'w').close()
             time.sleep(0.02)
             mode = self.mode()
         if mode.startswith('slow:'):

@@ -21,7 +21,7 @@ class ClockStepsTest {
     private static final List<Duration> STEPS = List.of(
             Duration.ofHours(-1), Duration.ofHours(1), Duration.ofMinutes(3), Duration.ofMinutes(-3), Duration.ZERO);
     private static final Timing TIMING = Timing.ofMillis(600);
-    private static final long MOST_INEXACT_MS = 5000;
+    private static final long ROUNDING_MS = 10;
 
     @TempDir
     Path directory;
@@ -59,10 +59,10 @@ class ClockStepsTest {
             pass(1.5);
             step(before);
             scenario.makeLead(shifted);
-            long sinceNs = System.nanoTime();
+            long epoch = shifted.lastEpoch();
             step(step);
             if (step.compareTo(before) > 0) {
-                scenario.replicas().awaitOver(shifted, sinceNs);
+                shifted.awaitOver(epoch);
             }
             pass(1.5);
             before = step;
@@ -80,10 +80,11 @@ class ClockStepsTest {
     /** Sets the clock, and makes sure that it is set, and the monotonic one is not. */
     private void step(Duration ahead) throws Exception {
         clock.shift(ahead);
-        long beginNs = System.nanoTime();
+        long beginMs = System.currentTimeMillis();
+long beginNs = System.nanoTime();
         shifted.tell(ReplicaProgram.CLOCK);
         HistoryLine told = scenario.replicas().awaitLine(shifted, HistoryEvent.CLOCK, beginNs);
-        assertThat(told.number() - System.currentTimeMillis()).isCloseTo(ahead.toMillis(), within(MOST_INEXACT_MS));
+        assertThat(told.number() - ahead.toMillis()).isBetween(beginMs - ROUNDING_MS, System.currentTimeMillis() + ROUNDING_MS);
         assertThat(told.fromNs()).isBetween(beginNs, System.nanoTime());
     }
 

@@ -11,49 +11,57 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader on the same host, with the default ttl: killed, it is replaced soon; frozen, it is waited for. */
+/** A leader on the same host is replaced before its ttl has passed only if its process has ended. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class CrashesTest {
-    private static final int KILLS = 5;
-    private static final Duration TTL = Duration.ofSeconds(30);
-    private static final Timing TIMING = new Timing(TTL, Duration.ofSeconds(10), Duration.ofSeconds(60));
-    /** By then, a new leader has renewed its lease once. */
-    private static final Duration FIRST_RENEWAL = Duration.ofSeconds(9);
+private static final int KILLS = Torture.orInSoak(2, 5);
 
-    @TempDir
-    Path directory;
+/** A standby checks the process of the leader once a second. */
+private static final Duration SEVERAL_CHECKS = Duration.ofSeconds(3);
 
-    @Test
-    void aKilledLeaderIsReplacedWithinSecondsAndAFrozenOneAfterTheTtl() throws Exception {
-        Torture.requireSignals();
-        try (Scenario scenario = new Scenario("crashes", TIMING)) {
-            Replicas replicas = scenario.replicas();
-            Host host = Host.of("a", directory.resolve("lease"), directory.resolve("state"));
-            Replica leader = replicas.start(host);
-            replicas.awaitLeader(List.of(leader));
-            replicas.start(host);
-            for (int i = 0; i < KILLS; i++) {
-                scenario.beginRound();
-                TimeUnit.NANOSECONDS.sleep(FIRST_RENEWAL.toNanos());
-                long killedNs = System.nanoTime();
-                leader.kill();
-                leader = replicas.awaitLeader();
-                Duration gap = Duration.ofNanos(System.nanoTime() - killedNs);
-                System.out.println("crashes: another leader " + gap.toMillis() + " ms after a kill, ttl " + TTL);
-                assertThat(gap).isLessThan(Duration.ofSeconds(5));
-                replicas.start(host);
-            }
-            TimeUnit.NANOSECONDS.sleep(FIRST_RENEWAL.toNanos());
-            Replica frozen = leader;
-            long frozenNs = System.nanoTime();
-            frozen.pause();
-            replicas.awaitLeader(
-                    replicas.alive().stream().filter(other -> other != frozen).toList());
-            Duration gap = Duration.ofNanos(System.nanoTime() - frozenNs);
-            System.out.println("crashes: another leader " + gap.toMillis() + " ms after a freeze, ttl " + TTL);
-            assertThat(gap).isGreaterThan(TTL.minus(FIRST_RENEWAL));
-            assertThat(scenario.judge().handOvers()).isPositive();
-        }
-    }
+@TempDir
+Path directory;
+
+private Host host() { return Host.of("a", directory.resolve("lease"), directory.resolve("state")); }
+
+@Test
+void aKilledLeaderIsReplacedBeforeTheTtlAndAFrozenOneIsNot() throws Exception {
+Torture.requireSignals();
+try (Scenario scenario = new Scenario("crashes", Timing.NO_EXPIRY)) {
+Replicas replicas = scenario.replicas();
+replicas.start(host());
+for (int i = 0; i < KILLS; i++) {
+scenario.beginRound();
+replicas.start(host());
+awaitRenewal(replicas).kill();
+}
+replicas.start(host());
+Replica frozen = awaitRenewal(replicas);
+frozen.pause();
+TimeUnit.NANOSECONDS.sleep(SEVERAL_CHECKS.toNanos());
+assertThat(replicas.others(frozen).get(0).all(HistoryEvent.ACQUIRED)).isEmpty();
+frozen.kill();
+assertThat(scenario.judge().handOvers()).isEqualTo(KILLS + 1);
+} }
+
+/** Returns the leader. Crash detection ignores a claim that was never renewed. */
+private static Replica awaitRenewal(Replicas replicas) {
+Replica leader = replicas.awaitLeader();
+replicas.awaitLine(leader, HistoryEvent.CONFIRMED, System.nanoTime());
+return leader; }
+
+@Test
+void aFrozenLeaderIsReplacedAfterTheTtl() throws Exception {
+Torture.requireSignals();
+try (Scenario scenario = new Scenario("frozen", Timing.ofMillis(1000))) {
+Replicas replicas = scenario.replicas();
+replicas.start(host());
+replicas.start(host());
+Replica frozen = replicas.awaitLeader();
+frozen.pause();
+replicas.awaitLeader(replicas.others(frozen));
+frozen.resume();
+assertThat(scenario.judge().handOvers()).isPositive();
+} }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.torture;
 
+import java.nio.file.NoSuchFileException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -171,7 +172,9 @@ class DirectoriesTest {
     private static void openAll(Path files) throws IOException {
         try (Stream<Path> all = Files.list(files)) {
             for (Path file : (Iterable<Path>) all::iterator) {
-                mode(file, "rw-r--r--");
+                try { mode(file, "rw-r--r--"); } catch (NoSuchFileException e) {
+// The other process leads already, and has removed the file.
+}
             }
         }
     }

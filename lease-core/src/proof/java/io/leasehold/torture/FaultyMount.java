@@ -15,7 +15,8 @@ final class FaultyMount implements AutoCloseable {
     private static final String PYTHON = "/usr/bin/python3";
     private static final String SCRIPT = "faultfs.py";
     private static final String PROBE = ".mounted";
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final String HANGING = "mode.hanging";
+private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Path mount;
     private final Path control;
@@ -38,9 +39,7 @@ final class FaultyMount implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("faultfs.out").toFile())
                 .start();
-        Awaitility.await("the file system is mounted")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(20))
+        Torture.await("the file system is mounted")
                 .until(() -> Files.exists(mount.resolve(PROBE)));
     }
 
@@ -58,12 +57,16 @@ final class FaultyMount implements AutoCloseable {
 
     /** Fails in one way, which is one of the script's, until it is told otherwise. */
     void fail(String mode) throws IOException {
-        Path next = control.resolveSibling("mode.next");
+        Files.deleteIfExists(control.resolveSibling(HANGING));
+Path next = control.resolveSibling("mode.next");
         Files.writeString(next, mode);
         Files.move(next, control, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    void mend() throws IOException {
+    /** Whether a call has hung since the mode was set. */
+boolean hangs() { return Files.exists(control.resolveSibling(HANGING)); }
+
+void mend() throws IOException {
         fail("ok");
     }
 

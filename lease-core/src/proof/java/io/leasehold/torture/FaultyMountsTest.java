@@ -29,7 +29,7 @@ class FaultyMountsTest {
             "torn:20",
             "hang:rename:/",
             "hang:link:/");
-    private static final List<Double> TTLS = List.of(0.5, 2.5);
+    private static final List<Double> TTLS = List.of(0.5, Torture.orInSoak(1.5, 2.5));
 
     @TempDir
     Path directory;
@@ -79,9 +79,9 @@ class FaultyMountsTest {
     }
 
     @Test
-    void failedReadsInsideATtlCostNothingAndAfterItTheLease() throws Exception {
+    void failedReadsInsideATtlCostNothing() throws Exception {
         try (TwoHosts hosts = new TwoHosts(directory, false);
-                Scenario scenario = new Scenario("failed-reads", Timing.ofMillis(6000))) {
+                Scenario scenario = new Scenario("failed-reads", Timing.NO_EXPIRY)) {
             Replicas replicas = scenario.replicas();
             hosts.start(replicas);
             Replica leader = replicas.awaitLeader();
@@ -89,9 +89,17 @@ class FaultyMountsTest {
             hosts.mountOf(leader).fail("estale-read");
             replicas.awaitLine(leader, HistoryEvent.RENEWED, beginNs);
             hosts.mountOf(leader).mend();
-            sleep(scenario.timing().ttls(0.5));
-            assertThat(replicas.awaitLeader()).isSameAs(leader);
-            assertThat(leader.has(HistoryEvent.OVER)).isFalse();
+            replicas.awaitLine(leader, HistoryEvent.CONFIRMED, System.nanoTime());
+assertThat(replicas.awaitLeader()).isSameAs(leader);
+            assertThat(leader.has(HistoryEvent.OVER)).isFalse(); scenario.judge(); } }
+
+@Test
+void failedReadsForATtlCostTheLease() throws Exception {
+try (TwoHosts hosts = new TwoHosts(directory, false);
+Scenario scenario = new Scenario("failed-reads-for-a-ttl", Timing.ofMillis(600))) {
+Replicas replicas = scenario.replicas();
+hosts.start(replicas);
+Replica leader = replicas.awaitLeader();
 
             hosts.mountOf(leader).fail("eio-read");
             Replica next = replicas.awaitLeader(List.of(hosts.other(replicas, leader)));
@@ -117,11 +125,7 @@ class FaultyMountsTest {
         try (TwoHosts hosts = new TwoHosts(directory, false);
                 Scenario scenario = new Scenario("rename-of-a-commit-late", Timing.ofMillis(600))) {
             hosts.start(scenario.replicas());
-            Replica leader = scenario.replicas().awaitLeader();
-            while (!commitHangs(hosts, scenario, leader)) {
-                hosts.mountOf(leader).mend();
-                leader = scenario.replicas().awaitLeader();
-            }
+            Replica leader = hangInACommit(hosts, scenario.replicas());
             hosts.mountOf(leader).fail("hang:rename:/");
             landsLate(hosts, scenario, leader);
             assertThat(leader.has(HistoryEvent.REFUSED)).isTrue();
@@ -135,30 +139,31 @@ class FaultyMountsTest {
                 Scenario scenario = new Scenario("stopped-in-a-commit", Timing.ofMillis(600))) {
             Replicas replicas = scenario.replicas();
             hosts.start(replicas);
-            Replica leader = replicas.awaitLeader();
-            while (!commitHangs(hosts, scenario, leader)) {
-                hosts.mountOf(leader).mend();
-                leader = replicas.awaitLeader();
-            }
+            Replica leader = hangInACommit(hosts, scenario.replicas());
             leader.pause();
             replicas.awaitLeader(List.of(hosts.other(replicas, leader)));
             replicas.awaitCommit();
             hosts.mountOf(leader).mend();
             sleep(scenario.timing().ttls(0.5));
-            leader.resume();
-            replicas.awaitOver(leader, System.nanoTime());
+            long epoch = leader.lastEpoch();
+leader.resume(); leader.awaitOver(epoch);
             leader.tell(ReplicaProgram.STEP_DOWN);
             scenario.judge();
             assertThat(leader.has(HistoryEvent.REFUSED)).isTrue();
         }
     }
 
-    private static boolean commitHangs(TwoHosts hosts, Scenario scenario, Replica leader) throws Exception {
-        hosts.mountOf(leader).fail("hang:rename:/state");
-        long beginNs = System.nanoTime();
-        sleep(scenario.timing().ttls(0.5));
-        return leader.has(HistoryEvent.COMMITTING, beginNs);
-    }
+/** Returns a leader whose commit hangs in its rename. A term that expires before its next commit is skipped. */
+private static Replica hangInACommit(TwoHosts hosts, Replicas replicas) throws IOException {
+for (;;) {
+Replica leader = replicas.awaitLeader();
+long epoch = leader.lastEpoch();
+FaultyMount mount = hosts.mountOf(leader);
+mount.fail("hang:rename:/state");
+Torture.await("a commit hangs").until(() -> mount.hangs() || leader.isOver(epoch));
+if (mount.hangs() && leader.isCommitting()) { return leader; }
+mount.mend();
+} }
 
     private static void landsLate(TwoHosts hosts, Scenario scenario, Replica late) throws Exception {
         sleep(scenario.timing().ttls(3));
@@ -174,27 +179,25 @@ class FaultyMountsTest {
                 Scenario scenario = new Scenario("link-of-a-claim-late", Timing.ofMillis(600))) {
             Replicas replicas = scenario.replicas();
             hosts.start(replicas);
-            List<HistoryLine> late = List.of();
-            while (late.isEmpty()) {
-                Replica leader = replicas.awaitLeader();
-                Replica standby = hosts.other(replicas, leader);
-                hosts.mountOf(standby).fail("hang:link:/lease");
-                leader.tell(ReplicaProgram.STEP_DOWN);
-                sleep(scenario.timing().ttls(3));
-                hosts.mountOf(standby).mend();
-                replicas.awaitCommit();
-                late = claimsLongerThan(scenario.timing().ttls(2), standby);
-            }
-            assertThat(late).noneMatch(line -> line.detail().equals("ACQUIRED"));
-            scenario.judge();
+            Replica leader = replicas.awaitLeader();
+Replica late = hosts.other(replicas, leader);
+FaultyMount mount = hosts.mountOf(late);
+mount.fail("hang:link:/lease");
+leader.rest();
+Torture.await("a claim hangs").until(() -> {
+// It may have taken over before the fault began.
+late.tell(ReplicaProgram.STEP_DOWN);
+return mount.hangs(); });
+long hungNs = System.nanoTime();
+leader.contend();
+sleep(scenario.timing().ttls(3));
+replicas.awaitLeader(List.of(leader));
+mount.mend();
+Torture.await("the claim ends").untilAsserted(() -> assertThat(late.all(HistoryEvent.CLAIMED)).filteredOn(claim -> claim.fromNs() - hungNs < 0 && claim.toNs() - hungNs > 0).isNotEmpty().noneMatch(claim -> claim.detail().equals("ACQUIRED")));
+scenario.judge();
         }
     }
 
-    private static List<HistoryLine> claimsLongerThan(Duration time, Replica replica) throws IOException {
-        return replica.lines().stream()
-                .filter(line -> line.event() == HistoryEvent.CLAIMED && line.toNs() - line.fromNs() > time.toNanos())
-                .toList();
-    }
 
     /** What the contract of the file store excuses is two holders; the state, on sound storage, is fenced all the same. */
     @Test
@@ -219,7 +222,7 @@ class FaultyMountsTest {
                 Scenario scenario = new Scenario("stale-after-a-pause", Timing.ofMillis(500))) {
             Replicas replicas = scenario.replicas();
             hosts.start(replicas);
-            for (int round = 0; round < 3; round++) {
+            for (int round = 0; round < Torture.orInSoak(2, 3); round++) {
                 scenario.beginRound();
                 Replica leader = replicas.awaitLeader();
                 hosts.mountOf(leader).fail("stale");

@@ -22,7 +22,7 @@ class FullHeapTest {
     private static final Duration TTL = Duration.ofSeconds(2);
     private static final Duration FULL = TTL.multipliedBy(3);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final int ROUNDS = Integer.getInteger("leasehold.full-heap.rounds", 20);
+    private static final int ROUNDS = Integer.getInteger("leasehold.full-heap.rounds", Torture.orInSoak(2, 20));
     private static final String LEADS = FullHeapProgram.status(true, true);
     private static final String STANDS_BY = FullHeapProgram.status(false, false);
 

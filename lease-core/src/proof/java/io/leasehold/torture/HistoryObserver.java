@@ -27,7 +27,7 @@ final class HistoryObserver implements LeaseObserver {
     private static @Nullable HistoryEvent event(Operation operation, Outcome outcome) {
         return switch (operation) {
             case ACQUIRE -> HistoryEvent.CLAIMED;
-            case RENEW -> outcome == Outcome.CONFIRMED ? null : HistoryEvent.RENEWED;
+            case RENEW -> outcome == Outcome.CONFIRMED ? HistoryEvent.CONFIRMED : HistoryEvent.RENEWED;
             case DRAIN -> HistoryEvent.DRAINED;
             case START, COMMIT -> null;
         };

@@ -1,5 +1,7 @@
 package io.leasehold.torture;
 
+import java.util.zip.Deflater;
+import java.io.BufferedOutputStream;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import io.leasehold.LeaderLease;
 import java.io.IOException;
@@ -47,7 +49,7 @@ final class ProgramCode {
     List<String> command(Class<?> program, List<String> options) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx48m"));
+        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx48m"));
         command.add("-Dslf4j.internal.verbosity=ERROR");
         command.addAll(options);
         command.addAll(List.of("-cp", String.join(System.getProperty("path.separator"), jars)));
@@ -69,10 +71,11 @@ final class ProgramCode {
             Files.copy(source, jar);
             return;
         }
-        try (OutputStream out = Files.newOutputStream(jar);
+        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(jar));
                 JarOutputStream entries = new JarOutputStream(out);
                 Stream<Path> files = Files.walk(source)) {
-            for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile)::iterator) {
+            entries.setLevel(Deflater.NO_COMPRESSION);
+for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile)::iterator) {
                 entries.putNextEntry(new ZipEntry(source.relativize(file).toString()));
                 Files.copy(file, entries);
             }

@@ -1,5 +1,7 @@
 package io.leasehold.torture;
 
+import java.util.stream.Stream;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -13,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** One start of {@link ReplicaProgram}. Used by one thread. */
 final class Replica {
-    private static final long END_S = 30;
+    private static final long END_S = Torture.TIMEOUT.toSeconds();
 
     private final String name;
     private final Host host;
@@ -22,7 +24,8 @@ final class Replica {
     private final HistoryTail tail;
     private final Process process;
     private final long startedNs = System.nanoTime();
-    private boolean paused;
+    private int commands;
+private boolean paused;
     private boolean killed;
 
     Replica(String name, Host host, ReplicaSettings settings, ProgramCode code) throws IOException {
@@ -71,7 +74,20 @@ final class Replica {
         return lines().stream().anyMatch(line -> line.event() == event && line.fromNs() - sinceNs > 0);
     }
 
-    /** Everything that it wrote down; for a process that has ended. */
+    Stream<HistoryLine> all(HistoryEvent event) throws IOException { return lines().stream().filter(line -> line.event() == event); }
+
+/** The epoch of the newest term that it has held. */
+long lastEpoch() throws IOException { return all(HistoryEvent.HELD).mapToLong(HistoryLine::epoch).max().orElseThrow(); }
+
+boolean isOver(long epoch) throws IOException { return all(HistoryEvent.OVER).anyMatch(line -> line.epoch() >= epoch); }
+
+void awaitOver(long epoch) { Torture.await("epoch " + epoch + " of " + name + " is over").until(() -> isOver(epoch)); }
+
+/** Whether a commit has begun and not returned. */
+boolean isCommitting() throws IOException {
+return all(HistoryEvent.COMMITTING).count() > all(HistoryEvent.ACKNOWLEDGED).count() + all(HistoryEvent.REFUSED).count(); }
+
+/** Everything that it wrote down; for a process that has ended. */
     ProcessHistory history() throws IOException {
         return Files.exists(history) ? ProcessHistory.read(name, history) : new ProcessHistory(name, List.of());
     }
@@ -94,8 +110,17 @@ final class Replica {
     void tell(String command) throws IOException {
         OutputStream in = process.getOutputStream();
         in.write((command + "\n").getBytes(StandardCharsets.UTF_8));
-        in.flush();
-    }
+        in.flush(); commands++; }
+
+/** Sends a command, and waits until it has been carried out. */
+void carryOut(String command) throws IOException {
+tell(command);
+Torture.await(name + " carries out " + command).until(() -> all(HistoryEvent.DONE).count() == commands); }
+
+/** Steps down, and claims nothing until {@link #contend()}. */
+void rest() throws IOException { carryOut(ReplicaProgram.REST + " " + Duration.ofDays(1)); }
+
+void contend() throws IOException { carryOut(ReplicaProgram.REST + " " + Duration.ZERO); }
 
     /** Lets it close its lease and end by itself. */
     void finish() throws IOException, InterruptedException {

@@ -14,11 +14,12 @@ import java.time.Duration;
  */
 final class ReplicaProgram {
     static final String STEP_DOWN = "step-down";
-    static final String CLOCK = "clock";
+    static final String REST = "rest";
+static final String CLOCK = "clock";
     static final String USE_UP_FILES = "use-up-files";
     static final String USE_UP_HEAP = "use-up-heap";
 
-    private static final Duration LONGEST_CALL = Duration.ofSeconds(20);
+    private static final Duration LONGEST_CALL = Duration.ofSeconds(60);
 
     private final LeaderLease lease;
     private final History history;
@@ -60,7 +61,8 @@ final class ReplicaProgram {
     private void carryOut(String... command) {
         switch (command[0]) {
             case STEP_DOWN -> lease.stepDown();
-            case CLOCK -> history.note(HistoryEvent.CLOCK, 0, System.currentTimeMillis(), HistoryLine.NO_DETAIL);
+            case REST -> lease.rest(Duration.parse(command[1]));
+case CLOCK -> history.note(HistoryEvent.CLOCK, 0, System.currentTimeMillis(), HistoryLine.NO_DETAIL);
             case USE_UP_FILES -> Scarcity.useUpFiles(Duration.parse(command[1]));
             case USE_UP_HEAP -> Scarcity.useUpHeap(Duration.parse(command[1]));
             default -> throw new IllegalArgumentException("No command is called " + command[0]);

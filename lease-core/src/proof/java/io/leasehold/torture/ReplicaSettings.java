@@ -12,10 +12,11 @@ import java.util.List;
  * @param state the directory of the state
  * @param history the file that it writes its history to
  * @param ttl how long a term lasts without a confirmed renew
+ * @param renew the renew interval
  * @param drain how long the work may take to stop
  * @param skew how far apart wall clocks may be, at a cold start
  */
-record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Duration drain, Duration skew) {
+record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Duration renew, Duration drain, Duration skew) {
     static final String LEASE_NAME = "tortured";
 
     List<String> arguments() {
@@ -24,7 +25,7 @@ record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Durat
                 state.toString(),
                 history.toString(),
                 ttl.toString(),
-                drain.toString(),
+                renew.toString(), drain.toString(),
                 skew.toString());
     }
 
@@ -35,12 +36,12 @@ record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Durat
                 Path.of(arguments[2]),
                 Duration.parse(arguments[3]),
                 Duration.parse(arguments[4]),
-                Duration.parse(arguments[5]));
+                Duration.parse(arguments[5]), Duration.parse(arguments[6]));
     }
 
     LeaseSettings leaseSettings() {
         return LeaseSettings.builder(LEASE_NAME)
-                .ttl(ttl)
+                .ttl(ttl).renewInterval(renew)
                 .drainTimeout(drain)
                 .maxClockSkew(skew)
                 .build();

@@ -15,8 +15,6 @@ import org.awaitility.Awaitility;
  * is shut down first. Used by one thread.
  */
 final class Replicas implements AutoCloseable {
-    /** Far longer than any recovery takes: how long it took is measured, and a busy machine is no failure. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final ProgramCode code;
     private final Path histories;
@@ -38,7 +36,7 @@ final class Replicas implements AutoCloseable {
                 host.state(),
                 histories.resolve(name + ".history"),
                 timing.ttl(),
-                timing.drain(),
+                timing.renew(), timing.drain(),
                 timing.skew());
         Replica replica = new Replica(name, host, settings, code);
         synchronized (all) {
@@ -65,17 +63,17 @@ final class Replicas implements AutoCloseable {
         return Optional.ofNullable(leader);
     }
 
-    /** Waits until somebody leads, and says so after this call. */
-    Replica awaitLeader() {
-        return awaitLeader(alive());
-    }
+/** Waits until all processes have started, because a fault would abort a start, and one of them leads. */
+Replica awaitLeader() {
+for (Replica replica : alive()) { Torture.await(replica.name() + " starts").until(() -> replica.has(HistoryEvent.STARTED)); }
+return awaitLeader(alive()); }
+
+List<Replica> others(Replica replica) { return alive().stream().filter(other -> other != replica).toList(); }
 
     /** Waits until one of these leads, and says so after this call. */
     Replica awaitLeader(List<Replica> candidates) {
         long sinceNs = System.nanoTime();
-        return Awaitility.await("somebody leads")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(5))
+        return Torture.await("somebody leads")
                 .until(() -> since(candidates, HistoryEvent.HELD, sinceNs), Optional::isPresent)
                 .orElseThrow();
     }
@@ -83,33 +81,23 @@ final class Replicas implements AutoCloseable {
     /** Waits until somebody has a commit acknowledged that it calls after this. */
     void awaitCommit() {
         long sinceNs = System.nanoTime();
-        Awaitility.await("somebody commits")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(5))
+        Torture.await("somebody commits")
                 .until(() -> since(alive(), HistoryEvent.ACKNOWLEDGED, sinceNs), Optional::isPresent);
     }
 
     /** Waits until a replica has written something down after a time. */
     HistoryLine awaitLine(Replica replica, HistoryEvent event, long sinceNs) {
-        return Awaitility.await(replica.name() + " notes " + event)
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(5))
+        return Torture.await(replica.name() + " notes " + event)
                 .until(() -> lastSince(replica, event, sinceNs), Optional::isPresent)
                 .orElseThrow();
     }
 
-    /** Waits until a term of this replica that it held at a time, or began later, is over. */
-    void awaitOver(Replica replica, long sinceNs) {
-        Awaitility.await(replica.name() + " does not lead")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(5))
-                .until(() -> heldEpoch(replica.lines()) == 0 || replica.has(HistoryEvent.OVER, sinceNs));
-    }
 
     private static Optional<HistoryLine> lastSince(Replica replica, HistoryEvent event, long sinceNs)
             throws IOException {
         List<HistoryLine> lines = replica.lines();
-        for (int i = lines.size() - 1; i >= 0 && lines.get(i).toNs() - sinceNs > 0; i--) {
+        // Lines are not sorted by time: a thread can be paused before it writes.
+for (int i = lines.size() - 1; i >= 0; i--) {
             if (lines.get(i).event() == event && lines.get(i).fromNs() - sinceNs > 0) {
                 return Optional.of(lines.get(i));
             }

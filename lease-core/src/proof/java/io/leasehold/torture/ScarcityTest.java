@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ScarcityTest {
     private static final Timing TIMING = Timing.ofMillis(500);
-    private static final int ROUNDS = 2;
+    private static final int ROUNDS = Torture.orInSoak(1, 2);
     private static final int FEW_FILES = 64;
     private static final double LONG_TTLS = 2.5;
 
@@ -43,9 +43,9 @@ class ScarcityTest {
                 scenario.beginRound();
                 Replica leader = replicas.awaitLeader();
                 Replica standby = leader == a ? b : a;
-                useUp(replicas, standby, ReplicaProgram.USE_UP_FILES);
+                useUp( standby, ReplicaProgram.USE_UP_FILES);
                 leader = replicas.awaitLeader();
-                useUp(replicas, leader, ReplicaProgram.USE_UP_FILES);
+                useUp( leader, ReplicaProgram.USE_UP_FILES);
             }
             Replica leader = replicas.awaitLeader();
             leader.kill();
@@ -53,11 +53,7 @@ class ScarcityTest {
         }
     }
 
-    private static void useUp(Replicas replicas, Replica replica, String what) throws Exception {
-        long beginNs = System.nanoTime();
-        replica.tell(what + " " + TIMING.ttls(LONG_TTLS));
-        replicas.awaitLine(replica, HistoryEvent.DONE, beginNs);
-    }
+private static void useUp(Replica replica, String what) throws Exception { replica.carryOut(what + " " + TIMING.ttls(LONG_TTLS)); }
 
     @Test
     void aLeaderThatCollectsGarbageForLongerThanItsTtlSurrenders() throws Exception {
@@ -68,9 +64,8 @@ class ScarcityTest {
             for (int round = 0; round < ROUNDS; round++) {
                 scenario.beginRound();
                 Replica leader = replicas.awaitLeader();
-                long beginNs = System.nanoTime();
-                useUp(replicas, leader, ReplicaProgram.USE_UP_HEAP);
-                replicas.awaitOver(leader, beginNs);
+                long epoch = leader.lastEpoch();
+                Torture.await("the term ends").until(() -> { useUp( leader, ReplicaProgram.USE_UP_HEAP); return leader.isOver(epoch); });
             }
             scenario.judge();
         }
@@ -80,9 +75,9 @@ class ScarcityTest {
         void with(SmallDisk disk) throws Exception;
     }
 
-    private void costsTheLeaseAndNothingElse(String name, String size, Trouble begin, Trouble end) throws Exception {
+    private void costsTheLeaseAndNothingElse(String name,  Trouble begin, Trouble end) throws Exception {
         SmallDisk.require(directory);
-        try (SmallDisk disk = new SmallDisk(directory, size);
+        try (SmallDisk disk = new SmallDisk(directory, "4m");
                 Scenario scenario = new Scenario(name, TIMING)) {
             Replicas replicas = scenario.replicas();
             replicas.start(host("a", disk.path()));
@@ -90,9 +85,8 @@ class ScarcityTest {
             for (int round = 0; round < ROUNDS; round++) {
                 scenario.beginRound();
                 Replica leader = replicas.awaitLeader();
-                long beginNs = System.nanoTime();
-                begin.with(disk);
-                replicas.awaitOver(leader, beginNs);
+                long epoch = leader.lastEpoch();
+                Torture.await("the term ends").until(() -> { begin.with(disk); return leader.isOver(epoch); });
                 pass(LONG_TTLS);
                 end.with(disk);
             }
@@ -102,11 +96,11 @@ class ScarcityTest {
 
     @Test
     void aFullDiskCostsTheLeaseAndNothingElse() throws Exception {
-        costsTheLeaseAndNothingElse("full-disk", "64k", SmallDisk::fill, SmallDisk::empty);
+        costsTheLeaseAndNothingElse("full-disk", SmallDisk::fill, SmallDisk::empty);
     }
 
     @Test
     void aDiskThatIsWriteProtectedCostsTheLeaseAndNothingElse() throws Exception {
-        costsTheLeaseAndNothingElse("read-only-disk", "4m", SmallDisk::protect, SmallDisk::unprotect);
+        costsTheLeaseAndNothingElse("read-only-disk",  SmallDisk::protect, SmallDisk::unprotect);
     }
 }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * Used by one thread.
  */
 final class Scenario implements AutoCloseable {
-    private static final int MOST_ATTEMPTS = 50;
+    
 
     private final String name;
     private final Path histories;
@@ -51,16 +51,12 @@ final class Scenario implements AutoCloseable {
         return histories.resolve(fileName);
     }
 
-    /** Lets the leaders step down until it is this one's turn. */
-    void makeLead(Replica replica) throws IOException, InterruptedException {
-        Replica leader = replicas.awaitLeader();
-        for (int i = 0; leader != replica; i++) {
-            assertThat(i).as("attempts to make %s lead", replica.name()).isLessThan(MOST_ATTEMPTS);
-            leader.tell(ReplicaProgram.STEP_DOWN);
-            TimeUnit.NANOSECONDS.sleep(timing.ttls(0.5).toNanos());
-            leader = replicas.awaitLeader();
-        }
-    }
+/** Lets all other processes rest until this one leads. */
+void makeLead(Replica replica) throws IOException {
+List<Replica> others = replicas.others(replica);
+for (Replica other : others) { other.rest(); }
+replicas.awaitLeader(List.of(replica));
+for (Replica other : others) { other.contend(); } }
 
     void beginRound() {
         rounds++;

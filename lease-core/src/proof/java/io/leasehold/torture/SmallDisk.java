@@ -1,5 +1,6 @@
 package io.leasehold.torture;
 
+import java.nio.file.StandardOpenOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,12 +30,12 @@ final class SmallDisk implements AutoCloseable {
         return mount;
     }
 
-    /** Takes every block that is left. */
+    /** Takes every block that is left. A write that is in progress may free one afterwards. */
     void fill() throws IOException {
         Path filler = mount.resolve("filler");
-        for (int blocks = 1; ; blocks++) {
+        for (;;) {
             try {
-                Files.write(filler, new byte[blocks * BLOCK]);
+                Files.write(filler, new byte[BLOCK], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             } catch (IOException noSpaceIsLeft) {
                 return;
             }

@@ -13,29 +13,29 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class StepDownTest {
-    private static final int ROUNDS = 12;
-    private static final Timing TIMING = Timing.ofMillis(600);
+    private static final int ROUNDS = Torture.orInSoak(6, 12);
+    private static final long WORK_MS = 300;
 
     @TempDir
     Path directory;
 
     @Test
     void theNextTermBeginsWhenTheWorkOfTheOneBeforeHasStopped() throws Exception {
-        try (Scenario scenario = new Scenario("step-downs", TIMING)) {
+        try (Scenario scenario = new Scenario("step-downs", Timing.NO_EXPIRY)) {
             Replicas replicas = scenario.replicas();
             for (String name : new String[] {"a", "b"}) {
                 replicas.start(Host.of(name, directory.resolve("lease"), directory.resolve("state")));
             }
             for (int round = 0; round < ROUNDS; round++) {
                 scenario.beginRound();
-                long beginNs = System.nanoTime();
+                
                 Replica leader = replicas.awaitLeader();
                 leader.tell(ReplicaProgram.STEP_DOWN);
-                replicas.awaitLine(leader, HistoryEvent.DONE, beginNs);
+                replicas.awaitLeader(replicas.others(leader));
                 replicas.awaitCommit();
-                TimeUnit.NANOSECONDS.sleep(TIMING.ttls(0.5).toNanos());
+                TimeUnit.MILLISECONDS.sleep(WORK_MS);
             }
-            assertThat(scenario.judge().handOvers()).isPositive();
+            assertThat(scenario.judge().handOvers()).isEqualTo(ROUNDS);
         }
     }
 }

@@ -1,5 +1,8 @@
 package io.leasehold.torture;
 
+import org.awaitility.core.ConditionFactory;
+import org.awaitility.Awaitility;
+import java.time.Duration;
 import io.leasehold.Requirements;
 import java.io.IOException;
 import java.util.List;
@@ -16,15 +19,20 @@ final class Torture {
     /** How many times longer every ttl is, for a machine that is too busy for short ones. */
     static final String PACE = "leasehold.torture.pace";
 
-    private Torture() {}
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+private Torture() {}
 
     static int pace() {
         return Integer.getInteger(PACE, 1);
     }
 
-    static int rounds(int usual) {
-        return Integer.getInteger(ROUNDS, usual);
-    }
+    /** The second value in a soak run, otherwise the first. */
+static <T> T orInSoak(T usual, T soak) { return Boolean.getBoolean("leasehold.soak") ? soak : usual; }
+
+/** A wait whose timeout only guards against a hang. */
+static ConditionFactory await(String what) {
+return Awaitility.await(what).atMost(TIMEOUT).pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)); }
 
     /** The source of all choices of one scenario, whose seed is printed. */
     static Random random(String scenario) {

@@ -37,10 +37,7 @@ final class TwoHosts implements AutoCloseable {
 
     /** The one of the two replicas that is not this. */
     Replica other(Replicas replicas, Replica replica) {
-        return replicas.alive().stream()
-                .filter(other -> other != replica)
-                .findFirst()
-                .orElseThrow();
+        return replicas.others(replica).get(0);
     }
 
     @Override
