@@ -32,7 +32,8 @@ final class LeaseThreads {
     private static final long SLOW_BEGIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** The threads of this process. Declared last, because the constructor uses the constants above. */
-    static final LeaseThreads SHARED = new LeaseThreads(LeaseClock.SYSTEM, Workers.daemons("lease-timer"), Workers.SHARED);
+    static final LeaseThreads SHARED =
+            new LeaseThreads(LeaseClock.SYSTEM, Workers.daemons("lease-timer"), Workers.SHARED);
 
     private final LeaseClock clock;
     private final ThreadFactory timers;

@@ -1,7 +1,6 @@
 package io.leasehold.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,10 +80,11 @@ class ClockStepsTest {
     private void step(Duration ahead) throws Exception {
         clock.shift(ahead);
         long beginMs = System.currentTimeMillis();
-long beginNs = System.nanoTime();
+        long beginNs = System.nanoTime();
         shifted.tell(ReplicaProgram.CLOCK);
         HistoryLine told = scenario.replicas().awaitLine(shifted, HistoryEvent.CLOCK, beginNs);
-        assertThat(told.number() - ahead.toMillis()).isBetween(beginMs - ROUNDING_MS, System.currentTimeMillis() + ROUNDING_MS);
+        assertThat(told.number() - ahead.toMillis())
+                .isBetween(beginMs - ROUNDING_MS, System.currentTimeMillis() + ROUNDING_MS);
         assertThat(told.fromNs()).isBetween(beginNs, System.nanoTime());
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,53 +14,59 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class CrashesTest {
-private static final int KILLS = Torture.orInSoak(2, 5);
+    private static final int KILLS = Torture.orInSoak(2, 5);
 
-/** A standby checks the process of the leader once a second. */
-private static final Duration SEVERAL_CHECKS = Duration.ofSeconds(3);
+    /** A standby checks the process of the leader once a second. */
+    private static final Duration SEVERAL_CHECKS = Duration.ofSeconds(3);
 
-@TempDir
-Path directory;
+    @TempDir
+    Path directory;
 
-private Host host() { return Host.of("a", directory.resolve("lease"), directory.resolve("state")); }
+    private Host host() {
+        return Host.of("a", directory.resolve("lease"), directory.resolve("state"));
+    }
 
-@Test
-void aKilledLeaderIsReplacedBeforeTheTtlAndAFrozenOneIsNot() throws Exception {
-Torture.requireSignals();
-try (Scenario scenario = new Scenario("crashes", Timing.NO_EXPIRY)) {
-Replicas replicas = scenario.replicas();
-replicas.start(host());
-for (int i = 0; i < KILLS; i++) {
-scenario.beginRound();
-replicas.start(host());
-awaitRenewal(replicas).kill();
-}
-replicas.start(host());
-Replica frozen = awaitRenewal(replicas);
-frozen.pause();
-TimeUnit.NANOSECONDS.sleep(SEVERAL_CHECKS.toNanos());
-assertThat(replicas.others(frozen).get(0).all(HistoryEvent.ACQUIRED)).isEmpty();
-frozen.kill();
-assertThat(scenario.judge().handOvers()).isEqualTo(KILLS + 1);
-} }
+    @Test
+    void aKilledLeaderIsReplacedBeforeTheTtlAndAFrozenOneIsNot() throws Exception {
+        Torture.requireSignals();
+        try (Scenario scenario = new Scenario("crashes", Timing.NO_EXPIRY)) {
+            Replicas replicas = scenario.replicas();
+            replicas.start(host());
+            for (int i = 0; i < KILLS; i++) {
+                scenario.beginRound();
+                replicas.start(host());
+                awaitRenewal(replicas).kill();
+            }
+            replicas.start(host());
+            Replica frozen = awaitRenewal(replicas);
+            frozen.pause();
+            TimeUnit.NANOSECONDS.sleep(SEVERAL_CHECKS.toNanos());
+            assertThat(replicas.others(frozen).get(0).all(HistoryEvent.ACQUIRED))
+                    .isEmpty();
+            frozen.kill();
+            assertThat(scenario.judge().handOvers()).isEqualTo(KILLS + 1);
+        }
+    }
 
-/** Returns the leader. Crash detection ignores a claim that was never renewed. */
-private static Replica awaitRenewal(Replicas replicas) {
-Replica leader = replicas.awaitLeader();
-replicas.awaitLine(leader, HistoryEvent.CONFIRMED, System.nanoTime());
-return leader; }
+    /** Returns the leader. Crash detection ignores a claim that was never renewed. */
+    private static Replica awaitRenewal(Replicas replicas) {
+        Replica leader = replicas.awaitLeader();
+        replicas.awaitLine(leader, HistoryEvent.CONFIRMED, System.nanoTime());
+        return leader;
+    }
 
-@Test
-void aFrozenLeaderIsReplacedAfterTheTtl() throws Exception {
-Torture.requireSignals();
-try (Scenario scenario = new Scenario("frozen", Timing.ofMillis(1000))) {
-Replicas replicas = scenario.replicas();
-replicas.start(host());
-replicas.start(host());
-Replica frozen = replicas.awaitLeader();
-frozen.pause();
-replicas.awaitLeader(replicas.others(frozen));
-frozen.resume();
-assertThat(scenario.judge().handOvers()).isPositive();
-} }
+    @Test
+    void aFrozenLeaderIsReplacedAfterTheTtl() throws Exception {
+        Torture.requireSignals();
+        try (Scenario scenario = new Scenario("frozen", Timing.ofMillis(1000))) {
+            Replicas replicas = scenario.replicas();
+            replicas.start(host());
+            replicas.start(host());
+            Replica frozen = replicas.awaitLeader();
+            frozen.pause();
+            replicas.awaitLeader(replicas.others(frozen));
+            frozen.resume();
+            assertThat(scenario.judge().handOvers()).isPositive();
+        }
+    }
 }

@@ -1,10 +1,10 @@
 package io.leasehold.torture;
 
-import java.nio.file.NoSuchFileException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -172,9 +172,11 @@ class DirectoriesTest {
     private static void openAll(Path files) throws IOException {
         try (Stream<Path> all = Files.list(files)) {
             for (Path file : (Iterable<Path>) all::iterator) {
-                try { mode(file, "rw-r--r--"); } catch (NoSuchFileException e) {
-// The other process leads already, and has removed the file.
-}
+                try {
+                    mode(file, "rw-r--r--");
+                } catch (NoSuchFileException e) {
+                    // The other process leads already, and has removed the file.
+                }
             }
         }
     }

@@ -8,7 +8,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 
 /** A file system that shows a directory, and fails when it is told to: one host's view of shared storage. */
 final class FaultyMount implements AutoCloseable {
@@ -16,7 +15,7 @@ final class FaultyMount implements AutoCloseable {
     private static final String SCRIPT = "faultfs.py";
     private static final String PROBE = ".mounted";
     private static final String HANGING = "mode.hanging";
-private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Path mount;
     private final Path control;
@@ -39,8 +38,7 @@ private static final Duration PATIENCE = Duration.ofSeconds(20);
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("faultfs.out").toFile())
                 .start();
-        Torture.await("the file system is mounted")
-                .until(() -> Files.exists(mount.resolve(PROBE)));
+        Torture.await("the file system is mounted").until(() -> Files.exists(mount.resolve(PROBE)));
     }
 
     static void require() throws IOException, InterruptedException {
@@ -58,15 +56,17 @@ private static final Duration PATIENCE = Duration.ofSeconds(20);
     /** Fails in one way, which is one of the script's, until it is told otherwise. */
     void fail(String mode) throws IOException {
         Files.deleteIfExists(control.resolveSibling(HANGING));
-Path next = control.resolveSibling("mode.next");
+        Path next = control.resolveSibling("mode.next");
         Files.writeString(next, mode);
         Files.move(next, control, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Whether a call has hung since the mode was set. */
-boolean hangs() { return Files.exists(control.resolveSibling(HANGING)); }
+    boolean hangs() {
+        return Files.exists(control.resolveSibling(HANGING));
+    }
 
-void mend() throws IOException {
+    void mend() throws IOException {
         fail("ok");
     }
 

@@ -90,16 +90,19 @@ class FaultyMountsTest {
             replicas.awaitLine(leader, HistoryEvent.RENEWED, beginNs);
             hosts.mountOf(leader).mend();
             replicas.awaitLine(leader, HistoryEvent.CONFIRMED, System.nanoTime());
-assertThat(replicas.awaitLeader()).isSameAs(leader);
-            assertThat(leader.has(HistoryEvent.OVER)).isFalse(); scenario.judge(); } }
+            assertThat(replicas.awaitLeader()).isSameAs(leader);
+            assertThat(leader.has(HistoryEvent.OVER)).isFalse();
+            scenario.judge();
+        }
+    }
 
-@Test
-void failedReadsForATtlCostTheLease() throws Exception {
-try (TwoHosts hosts = new TwoHosts(directory, false);
-Scenario scenario = new Scenario("failed-reads-for-a-ttl", Timing.ofMillis(600))) {
-Replicas replicas = scenario.replicas();
-hosts.start(replicas);
-Replica leader = replicas.awaitLeader();
+    @Test
+    void failedReadsForATtlCostTheLease() throws Exception {
+        try (TwoHosts hosts = new TwoHosts(directory, false);
+                Scenario scenario = new Scenario("failed-reads-for-a-ttl", Timing.ofMillis(600))) {
+            Replicas replicas = scenario.replicas();
+            hosts.start(replicas);
+            Replica leader = replicas.awaitLeader();
 
             hosts.mountOf(leader).fail("eio-read");
             Replica next = replicas.awaitLeader(List.of(hosts.other(replicas, leader)));
@@ -146,24 +149,28 @@ Replica leader = replicas.awaitLeader();
             hosts.mountOf(leader).mend();
             sleep(scenario.timing().ttls(0.5));
             long epoch = leader.lastEpoch();
-leader.resume(); leader.awaitOver(epoch);
+            leader.resume();
+            leader.awaitOver(epoch);
             leader.tell(ReplicaProgram.STEP_DOWN);
             scenario.judge();
             assertThat(leader.has(HistoryEvent.REFUSED)).isTrue();
         }
     }
 
-/** Returns a leader whose commit hangs in its rename. A term that expires before its next commit is skipped. */
-private static Replica hangInACommit(TwoHosts hosts, Replicas replicas) throws IOException {
-for (;;) {
-Replica leader = replicas.awaitLeader();
-long epoch = leader.lastEpoch();
-FaultyMount mount = hosts.mountOf(leader);
-mount.fail("hang:rename:/state");
-Torture.await("a commit hangs").until(() -> mount.hangs() || leader.isOver(epoch));
-if (mount.hangs() && leader.isCommitting()) { return leader; }
-mount.mend();
-} }
+    /** Returns a leader whose commit hangs in its rename. A term that expires before its next commit is skipped. */
+    private static Replica hangInACommit(TwoHosts hosts, Replicas replicas) throws IOException {
+        for (; ; ) {
+            Replica leader = replicas.awaitLeader();
+            long epoch = leader.lastEpoch();
+            FaultyMount mount = hosts.mountOf(leader);
+            mount.fail("hang:rename:/state");
+            Torture.await("a commit hangs").until(() -> mount.hangs() || leader.isOver(epoch));
+            if (mount.hangs() && leader.isCommitting()) {
+                return leader;
+            }
+            mount.mend();
+        }
+    }
 
     private static void landsLate(TwoHosts hosts, Scenario scenario, Replica late) throws Exception {
         sleep(scenario.timing().ttls(3));
@@ -180,24 +187,28 @@ mount.mend();
             Replicas replicas = scenario.replicas();
             hosts.start(replicas);
             Replica leader = replicas.awaitLeader();
-Replica late = hosts.other(replicas, leader);
-FaultyMount mount = hosts.mountOf(late);
-mount.fail("hang:link:/lease");
-leader.rest();
-Torture.await("a claim hangs").until(() -> {
-// It may have taken over before the fault began.
-late.tell(ReplicaProgram.STEP_DOWN);
-return mount.hangs(); });
-long hungNs = System.nanoTime();
-leader.contend();
-sleep(scenario.timing().ttls(3));
-replicas.awaitLeader(List.of(leader));
-mount.mend();
-Torture.await("the claim ends").untilAsserted(() -> assertThat(late.all(HistoryEvent.CLAIMED)).filteredOn(claim -> claim.fromNs() - hungNs < 0 && claim.toNs() - hungNs > 0).isNotEmpty().noneMatch(claim -> claim.detail().equals("ACQUIRED")));
-scenario.judge();
+            Replica late = hosts.other(replicas, leader);
+            FaultyMount mount = hosts.mountOf(late);
+            mount.fail("hang:link:/lease");
+            leader.rest();
+            Torture.await("a claim hangs").until(() -> {
+                // It may have taken over before the fault began.
+                late.tell(ReplicaProgram.STEP_DOWN);
+                return mount.hangs();
+            });
+            long hungNs = System.nanoTime();
+            leader.contend();
+            sleep(scenario.timing().ttls(3));
+            replicas.awaitLeader(List.of(leader));
+            mount.mend();
+            Torture.await("the claim ends")
+                    .untilAsserted(() -> assertThat(late.all(HistoryEvent.CLAIMED))
+                            .filteredOn(claim -> claim.fromNs() - hungNs < 0 && claim.toNs() - hungNs > 0)
+                            .isNotEmpty()
+                            .noneMatch(claim -> claim.detail().equals("ACQUIRED")));
+            scenario.judge();
         }
     }
-
 
     /** What the contract of the file store excuses is two holders; the state, on sound storage, is fenced all the same. */
     @Test

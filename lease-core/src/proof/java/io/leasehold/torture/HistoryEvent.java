@@ -10,8 +10,8 @@ enum HistoryEvent {
     CLAIMED,
     /** A renew has ended otherwise than confirmed; the detail is its outcome. */
     RENEWED,
-/** A renew was confirmed. */
-CONFIRMED,
+    /** A renew was confirmed. */
+    CONFIRMED,
     /** The listener was told of a term; the detail is the state that was found. */
     ACQUIRED,
     /** {@code isHeld()} was called after the line's first time, and its answer, true, was there before its second. */

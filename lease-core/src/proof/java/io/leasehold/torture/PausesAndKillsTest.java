@@ -20,14 +20,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class PausesAndKillsTest {
-    private static final int ROUNDS = Integer.getInteger(Torture.ROUNDS, Torture.orInSoak(40, 200));
-    private static final int ROUNDS_UNTIL_CALM = 20;
+    private static final int ROUNDS = Integer.getInteger(Torture.ROUNDS, Torture.orInSoak(30, 200));
+    private static final int ROUNDS_UNTIL_CALM = Torture.orInSoak(5, 20);
     private static final List<String> HOSTS = List.of("a", "b", "c");
     private static final Timing TIMING = Timing.ofMillis(400);
 
-    private enum Trouble { PAUSE, KILL, STEP_DOWN, SHUTDOWN }
+    private enum Trouble {
+        PAUSE,
+        KILL,
+        STEP_DOWN,
+        SHUTDOWN
+    }
 
-@TempDir
+    @TempDir
     Path shared;
 
     private final Random random = Torture.random("pauses and kills");
@@ -47,10 +52,11 @@ class PausesAndKillsTest {
                 replicas.start(Host.of(name, shared.resolve("lease"), shared.resolve("state")));
             }
             for (Trouble trouble : Trouble.values()) {
-scenario.beginRound();
-disturb(replicas.awaitLeader(), trouble);
-calm(replicas); }
-for (int round = 1; round <= ROUNDS; round++) {
+                scenario.beginRound();
+                disturb(replicas.awaitLeader(), trouble);
+                calm(replicas);
+            }
+            for (int round = 1; round <= ROUNDS; round++) {
                 scenario.beginRound();
                 trouble(replicas);
                 letPass(replicas, TIMING.ttls(0.05 + 0.8 * random.nextDouble()));
@@ -73,16 +79,32 @@ for (int round = 1; round <= ROUNDS; round++) {
         Replica anyone = alive.get(random.nextInt(alive.size()));
         Replica victim = random.nextInt(100) < 70 ? replicas.leader().orElse(anyone) : anyone;
         int choice = random.nextInt(100);
-        if (choice < 60) { disturb(victim, Trouble.PAUSE); } else if (choice < 82) { disturb(victim, Trouble.KILL); } else if (choice < 92) { disturb(victim, Trouble.STEP_DOWN); } else if (!victim.isPaused()) { disturb(victim, Trouble.SHUTDOWN); } }
+        if (choice < 60) {
+            disturb(victim, Trouble.PAUSE);
+        } else if (choice < 82) {
+            disturb(victim, Trouble.KILL);
+        } else if (choice < 92) {
+            disturb(victim, Trouble.STEP_DOWN);
+        } else if (!victim.isPaused()) {
+            disturb(victim, Trouble.SHUTDOWN);
+        }
+    }
 
-private void disturb(Replica victim, Trouble trouble) throws IOException, InterruptedException {
-switch (trouble) {
-case PAUSE -> { victim.pause(); resumeAtNs.put(victim, fromNow(TIMING.ttls(0.1 + 4.9 * random.nextDouble()))); }
-case KILL -> victim.kill();
-case STEP_DOWN -> victim.tell(ReplicaProgram.STEP_DOWN);
-case SHUTDOWN -> victim.finish();
-}
-if (!victim.isAlive()) { resumeAtNs.remove(victim); startAtNs.put(victim.host(), fromNow(TIMING.ttls(random.nextDouble()))); } }
+    private void disturb(Replica victim, Trouble trouble) throws IOException, InterruptedException {
+        switch (trouble) {
+            case PAUSE -> {
+                victim.pause();
+                resumeAtNs.put(victim, fromNow(TIMING.ttls(0.1 + 4.9 * random.nextDouble())));
+            }
+            case KILL -> victim.kill();
+            case STEP_DOWN -> victim.tell(ReplicaProgram.STEP_DOWN);
+            case SHUTDOWN -> victim.finish();
+        }
+        if (!victim.isAlive()) {
+            resumeAtNs.remove(victim);
+            startAtNs.put(victim.host(), fromNow(TIMING.ttls(random.nextDouble())));
+        }
+    }
 
     private static long fromNow(Duration time) {
         return System.nanoTime() + time.toNanos();

@@ -1,9 +1,8 @@
 package io.leasehold.torture;
 
-import java.util.zip.Deflater;
-import java.io.BufferedOutputStream;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import io.leasehold.LeaderLease;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URISyntaxException;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
+import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import org.slf4j.Logger;
 import tools.jackson.core.JsonParser;
@@ -75,7 +75,7 @@ final class ProgramCode {
                 JarOutputStream entries = new JarOutputStream(out);
                 Stream<Path> files = Files.walk(source)) {
             entries.setLevel(Deflater.NO_COMPRESSION);
-for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile)::iterator) {
+            for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile)::iterator) {
                 entries.putNextEntry(new ZipEntry(source.relativize(file).toString()));
                 Files.copy(file, entries);
             }

@@ -1,7 +1,5 @@
 package io.leasehold.torture;
 
-import java.util.stream.Stream;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -9,9 +7,11 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** One start of {@link ReplicaProgram}. Used by one thread. */
 final class Replica {
@@ -25,7 +25,7 @@ final class Replica {
     private final Process process;
     private final long startedNs = System.nanoTime();
     private int commands;
-private boolean paused;
+    private boolean paused;
     private boolean killed;
 
     Replica(String name, Host host, ReplicaSettings settings, ProgramCode code) throws IOException {
@@ -74,20 +74,31 @@ private boolean paused;
         return lines().stream().anyMatch(line -> line.event() == event && line.fromNs() - sinceNs > 0);
     }
 
-    Stream<HistoryLine> all(HistoryEvent event) throws IOException { return lines().stream().filter(line -> line.event() == event); }
+    Stream<HistoryLine> all(HistoryEvent event) throws IOException {
+        return lines().stream().filter(line -> line.event() == event);
+    }
 
-/** The epoch of the newest term that it has held. */
-long lastEpoch() throws IOException { return all(HistoryEvent.HELD).mapToLong(HistoryLine::epoch).max().orElseThrow(); }
+    /** The epoch of the newest term that it has held. */
+    long lastEpoch() throws IOException {
+        return all(HistoryEvent.HELD).mapToLong(HistoryLine::epoch).max().orElseThrow();
+    }
 
-boolean isOver(long epoch) throws IOException { return all(HistoryEvent.OVER).anyMatch(line -> line.epoch() >= epoch); }
+    boolean isOver(long epoch) throws IOException {
+        return all(HistoryEvent.OVER).anyMatch(line -> line.epoch() >= epoch);
+    }
 
-void awaitOver(long epoch) { Torture.await("epoch " + epoch + " of " + name + " is over").until(() -> isOver(epoch)); }
+    void awaitOver(long epoch) {
+        Torture.await("epoch " + epoch + " of " + name + " is over").until(() -> isOver(epoch));
+    }
 
-/** Whether a commit has begun and not returned. */
-boolean isCommitting() throws IOException {
-return all(HistoryEvent.COMMITTING).count() > all(HistoryEvent.ACKNOWLEDGED).count() + all(HistoryEvent.REFUSED).count(); }
+    /** Whether a commit has begun and not returned. */
+    boolean isCommitting() throws IOException {
+        return all(HistoryEvent.COMMITTING).count()
+                > all(HistoryEvent.ACKNOWLEDGED).count()
+                        + all(HistoryEvent.REFUSED).count();
+    }
 
-/** Everything that it wrote down; for a process that has ended. */
+    /** Everything that it wrote down; for a process that has ended. */
     ProcessHistory history() throws IOException {
         return Files.exists(history) ? ProcessHistory.read(name, history) : new ProcessHistory(name, List.of());
     }
@@ -110,17 +121,25 @@ return all(HistoryEvent.COMMITTING).count() > all(HistoryEvent.ACKNOWLEDGED).cou
     void tell(String command) throws IOException {
         OutputStream in = process.getOutputStream();
         in.write((command + "\n").getBytes(StandardCharsets.UTF_8));
-        in.flush(); commands++; }
+        in.flush();
+        commands++;
+    }
 
-/** Sends a command, and waits until it has been carried out. */
-void carryOut(String command) throws IOException {
-tell(command);
-Torture.await(name + " carries out " + command).until(() -> all(HistoryEvent.DONE).count() == commands); }
+    /** Sends a command, and waits until it has been carried out. */
+    void carryOut(String command) throws IOException {
+        tell(command);
+        Torture.await(name + " carries out " + command)
+                .until(() -> all(HistoryEvent.DONE).count() == commands);
+    }
 
-/** Steps down, and claims nothing until {@link #contend()}. */
-void rest() throws IOException { carryOut(ReplicaProgram.REST + " " + Duration.ofDays(1)); }
+    /** Steps down, and claims nothing until {@link #contend()}. */
+    void rest() throws IOException {
+        carryOut(ReplicaProgram.REST + " " + Duration.ofDays(1));
+    }
 
-void contend() throws IOException { carryOut(ReplicaProgram.REST + " " + Duration.ZERO); }
+    void contend() throws IOException {
+        carryOut(ReplicaProgram.REST + " " + Duration.ZERO);
+    }
 
     /** Lets it close its lease and end by itself. */
     void finish() throws IOException, InterruptedException {

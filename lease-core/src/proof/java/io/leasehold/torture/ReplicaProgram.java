@@ -15,7 +15,7 @@ import java.time.Duration;
 final class ReplicaProgram {
     static final String STEP_DOWN = "step-down";
     static final String REST = "rest";
-static final String CLOCK = "clock";
+    static final String CLOCK = "clock";
     static final String USE_UP_FILES = "use-up-files";
     static final String USE_UP_HEAP = "use-up-heap";
 
@@ -62,7 +62,7 @@ static final String CLOCK = "clock";
         switch (command[0]) {
             case STEP_DOWN -> lease.stepDown();
             case REST -> lease.rest(Duration.parse(command[1]));
-case CLOCK -> history.note(HistoryEvent.CLOCK, 0, System.currentTimeMillis(), HistoryLine.NO_DETAIL);
+            case CLOCK -> history.note(HistoryEvent.CLOCK, 0, System.currentTimeMillis(), HistoryLine.NO_DETAIL);
             case USE_UP_FILES -> Scarcity.useUpFiles(Duration.parse(command[1]));
             case USE_UP_HEAP -> Scarcity.useUpHeap(Duration.parse(command[1]));
             default -> throw new IllegalArgumentException("No command is called " + command[0]);

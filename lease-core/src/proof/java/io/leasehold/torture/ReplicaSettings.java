@@ -16,7 +16,8 @@ import java.util.List;
  * @param drain how long the work may take to stop
  * @param skew how far apart wall clocks may be, at a cold start
  */
-record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Duration renew, Duration drain, Duration skew) {
+record ReplicaSettings(
+        Path lease, Path state, Path history, Duration ttl, Duration renew, Duration drain, Duration skew) {
     static final String LEASE_NAME = "tortured";
 
     List<String> arguments() {
@@ -25,7 +26,8 @@ record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Durat
                 state.toString(),
                 history.toString(),
                 ttl.toString(),
-                renew.toString(), drain.toString(),
+                renew.toString(),
+                drain.toString(),
                 skew.toString());
     }
 
@@ -36,12 +38,14 @@ record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Durat
                 Path.of(arguments[2]),
                 Duration.parse(arguments[3]),
                 Duration.parse(arguments[4]),
-                Duration.parse(arguments[5]), Duration.parse(arguments[6]));
+                Duration.parse(arguments[5]),
+                Duration.parse(arguments[6]));
     }
 
     LeaseSettings leaseSettings() {
         return LeaseSettings.builder(LEASE_NAME)
-                .ttl(ttl).renewInterval(renew)
+                .ttl(ttl)
+                .renewInterval(renew)
                 .drainTimeout(drain)
                 .maxClockSkew(skew)
                 .build();

@@ -2,13 +2,11 @@ package io.leasehold.torture;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.awaitility.Awaitility;
 
 /**
  * All processes of one scenario, which end with it whatever happens: a hook ends them when the machine that runs the tests
@@ -36,7 +34,8 @@ final class Replicas implements AutoCloseable {
                 host.state(),
                 histories.resolve(name + ".history"),
                 timing.ttl(),
-                timing.renew(), timing.drain(),
+                timing.renew(),
+                timing.drain(),
                 timing.skew());
         Replica replica = new Replica(name, host, settings, code);
         synchronized (all) {
@@ -63,12 +62,17 @@ final class Replicas implements AutoCloseable {
         return Optional.ofNullable(leader);
     }
 
-/** Waits until all processes have started, because a fault would abort a start, and one of them leads. */
-Replica awaitLeader() {
-for (Replica replica : alive()) { Torture.await(replica.name() + " starts").until(() -> replica.has(HistoryEvent.STARTED)); }
-return awaitLeader(alive()); }
+    /** Waits until all processes have started, because a fault would abort a start, and one of them leads. */
+    Replica awaitLeader() {
+        for (Replica replica : alive()) {
+            Torture.await(replica.name() + " starts").until(() -> replica.has(HistoryEvent.STARTED));
+        }
+        return awaitLeader(alive());
+    }
 
-List<Replica> others(Replica replica) { return alive().stream().filter(other -> other != replica).toList(); }
+    List<Replica> others(Replica replica) {
+        return alive().stream().filter(other -> other != replica).toList();
+    }
 
     /** Waits until one of these leads, and says so after this call. */
     Replica awaitLeader(List<Replica> candidates) {
@@ -92,12 +96,11 @@ List<Replica> others(Replica replica) { return alive().stream().filter(other -> 
                 .orElseThrow();
     }
 
-
     private static Optional<HistoryLine> lastSince(Replica replica, HistoryEvent event, long sinceNs)
             throws IOException {
         List<HistoryLine> lines = replica.lines();
         // Lines are not sorted by time: a thread can be paused before it writes.
-for (int i = lines.size() - 1; i >= 0; i--) {
+        for (int i = lines.size() - 1; i >= 0; i--) {
             if (lines.get(i).event() == event && lines.get(i).fromNs() - sinceNs > 0) {
                 return Optional.of(lines.get(i));
             }

@@ -43,9 +43,9 @@ class ScarcityTest {
                 scenario.beginRound();
                 Replica leader = replicas.awaitLeader();
                 Replica standby = leader == a ? b : a;
-                useUp( standby, ReplicaProgram.USE_UP_FILES);
+                useUp(standby, ReplicaProgram.USE_UP_FILES);
                 leader = replicas.awaitLeader();
-                useUp( leader, ReplicaProgram.USE_UP_FILES);
+                useUp(leader, ReplicaProgram.USE_UP_FILES);
             }
             Replica leader = replicas.awaitLeader();
             leader.kill();
@@ -53,7 +53,9 @@ class ScarcityTest {
         }
     }
 
-private static void useUp(Replica replica, String what) throws Exception { replica.carryOut(what + " " + TIMING.ttls(LONG_TTLS)); }
+    private static void useUp(Replica replica, String what) throws Exception {
+        replica.carryOut(what + " " + TIMING.ttls(LONG_TTLS));
+    }
 
     @Test
     void aLeaderThatCollectsGarbageForLongerThanItsTtlSurrenders() throws Exception {
@@ -65,7 +67,10 @@ private static void useUp(Replica replica, String what) throws Exception { repli
                 scenario.beginRound();
                 Replica leader = replicas.awaitLeader();
                 long epoch = leader.lastEpoch();
-                Torture.await("the term ends").until(() -> { useUp( leader, ReplicaProgram.USE_UP_HEAP); return leader.isOver(epoch); });
+                Torture.await("the term ends").until(() -> {
+                    useUp(leader, ReplicaProgram.USE_UP_HEAP);
+                    return leader.isOver(epoch);
+                });
             }
             scenario.judge();
         }
@@ -75,7 +80,7 @@ private static void useUp(Replica replica, String what) throws Exception { repli
         void with(SmallDisk disk) throws Exception;
     }
 
-    private void costsTheLeaseAndNothingElse(String name,  Trouble begin, Trouble end) throws Exception {
+    private void costsTheLeaseAndNothingElse(String name, Trouble begin, Trouble end) throws Exception {
         SmallDisk.require(directory);
         try (SmallDisk disk = new SmallDisk(directory, "4m");
                 Scenario scenario = new Scenario(name, TIMING)) {
@@ -86,7 +91,10 @@ private static void useUp(Replica replica, String what) throws Exception { repli
                 scenario.beginRound();
                 Replica leader = replicas.awaitLeader();
                 long epoch = leader.lastEpoch();
-                Torture.await("the term ends").until(() -> { begin.with(disk); return leader.isOver(epoch); });
+                Torture.await("the term ends").until(() -> {
+                    begin.with(disk);
+                    return leader.isOver(epoch);
+                });
                 pass(LONG_TTLS);
                 end.with(disk);
             }
@@ -101,6 +109,6 @@ private static void useUp(Replica replica, String what) throws Exception { repli
 
     @Test
     void aDiskThatIsWriteProtectedCostsTheLeaseAndNothingElse() throws Exception {
-        costsTheLeaseAndNothingElse("read-only-disk",  SmallDisk::protect, SmallDisk::unprotect);
+        costsTheLeaseAndNothingElse("read-only-disk", SmallDisk::protect, SmallDisk::unprotect);
     }
 }

@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -15,7 +14,6 @@ import java.util.stream.Stream;
  * Used by one thread.
  */
 final class Scenario implements AutoCloseable {
-    
 
     private final String name;
     private final Path histories;
@@ -51,12 +49,17 @@ final class Scenario implements AutoCloseable {
         return histories.resolve(fileName);
     }
 
-/** Lets all other processes rest until this one leads. */
-void makeLead(Replica replica) throws IOException {
-List<Replica> others = replicas.others(replica);
-for (Replica other : others) { other.rest(); }
-replicas.awaitLeader(List.of(replica));
-for (Replica other : others) { other.contend(); } }
+    /** Lets all other processes rest until this one leads. */
+    void makeLead(Replica replica) throws IOException {
+        List<Replica> others = replicas.others(replica);
+        for (Replica other : others) {
+            other.rest();
+        }
+        replicas.awaitLeader(List.of(replica));
+        for (Replica other : others) {
+            other.contend();
+        }
+    }
 
     void beginRound() {
         rounds++;

@@ -1,9 +1,9 @@
 package io.leasehold.torture;
 
-import java.nio.file.StandardOpenOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 
 /** A file system in memory that a test can fill, and write-protect. */
 final class SmallDisk implements AutoCloseable {
@@ -33,7 +33,7 @@ final class SmallDisk implements AutoCloseable {
     /** Takes every block that is left. A write that is in progress may free one afterwards. */
     void fill() throws IOException {
         Path filler = mount.resolve("filler");
-        for (;;) {
+        for (; ; ) {
             try {
                 Files.write(filler, new byte[BLOCK], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             } catch (IOException noSpaceIsLeft) {

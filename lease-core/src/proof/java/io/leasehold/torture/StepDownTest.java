@@ -28,7 +28,7 @@ class StepDownTest {
             }
             for (int round = 0; round < ROUNDS; round++) {
                 scenario.beginRound();
-                
+
                 Replica leader = replicas.awaitLeader();
                 leader.tell(ReplicaProgram.STEP_DOWN);
                 replicas.awaitLeader(replicas.others(leader));

@@ -1,12 +1,12 @@
 package io.leasehold.torture;
 
-import org.awaitility.core.ConditionFactory;
-import org.awaitility.Awaitility;
-import java.time.Duration;
 import io.leasehold.Requirements;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 
 /** What a run of these tests can be asked for, and what they need of the machine. */
 final class Torture {
@@ -21,18 +21,25 @@ final class Torture {
 
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-private Torture() {}
+    private Torture() {}
 
     static int pace() {
         return Integer.getInteger(PACE, 1);
     }
 
     /** The second value in a soak run, otherwise the first. */
-static <T> T orInSoak(T usual, T soak) { return Boolean.getBoolean("leasehold.soak") ? soak : usual; }
+    static <T> T orInSoak(T usual, T soak) {
+        return Boolean.getBoolean("leasehold.soak") ? soak : usual;
+    }
 
-/** A wait whose timeout only guards against a hang. */
-static ConditionFactory await(String what) {
-return Awaitility.await(what).atMost(TIMEOUT).pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)); }
+    /** A wait whose timeout only guards against a hang. */
+    static ConditionFactory await(String what) {
+        return Awaitility.await(what)
+                .atMost(TIMEOUT)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10));
+    }
 
     /** The source of all choices of one scenario, whose seed is printed. */
     static Random random(String scenario) {

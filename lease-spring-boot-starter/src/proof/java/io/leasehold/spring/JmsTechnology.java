@@ -51,6 +51,8 @@ final class JmsTechnology implements ListenerTechnology {
     @Override
     public String[] properties() {
         return new String[] {
+            BootModules.only("jms", "artemis"),
+            "spring.jms.listener.receive-timeout=100ms",
             "spring.artemis.mode=native",
             "spring.artemis.embedded.enabled=false",
             "spring.artemis.broker-url=" + URL,

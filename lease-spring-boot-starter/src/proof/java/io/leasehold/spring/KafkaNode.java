@@ -1,10 +1,9 @@
 package io.leasehold.spring;
 
+import io.leasehold.ReservedPorts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +19,8 @@ import org.springframework.util.FileSystemUtils;
 
 /** A Kafka node in this process, which is broker and controller in one and keeps its port and its files over a stop. */
 final class KafkaNode {
-    private final int port = freePort();
-    private final int controllerPort = freePort();
+    private final int port = ReservedPorts.next();
+    private final int controllerPort = ReservedPorts.next();
     private @Nullable Path directory;
     private @Nullable KafkaRaftServer server;
 
@@ -66,6 +65,7 @@ final class KafkaNode {
                 Map.entry("offsets.topic.replication.factor", "1"),
                 Map.entry("offsets.topic.num.partitions", "1"),
                 Map.entry("group.initial.rebalance.delay.ms", "0"),
+                Map.entry("log.cleaner.dedupe.buffer.size", "2097152"),
                 // A node that starts again is kept waiting until its former self has been forgotten.
                 Map.entry("broker.heartbeat.interval.ms", "300"),
                 Map.entry("broker.session.timeout.ms", "1500"));
@@ -81,13 +81,5 @@ final class KafkaNode {
                 .setMetadataLogDirectory(home.toString())
                 .addDirectory(home.toString())
                 .run();
-    }
-
-    private static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new IllegalStateException(e);
-        }
     }
 }

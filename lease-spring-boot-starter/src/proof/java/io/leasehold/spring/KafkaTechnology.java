@@ -46,6 +46,9 @@ final class KafkaTechnology implements ListenerTechnology {
     @Override
     public String[] properties() {
         return new String[] {
+            BootModules.only("kafka"),
+            "spring.kafka.consumer.fetch-max-wait=50ms",
+            "spring.kafka.listener.poll-timeout=200ms",
             "spring.kafka.bootstrap-servers=" + node.address(),
             "spring.kafka.consumer.group-id=${destination}",
             "spring.kafka.consumer.auto-offset-reset=earliest",

@@ -15,9 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.h2.jdbcx.JdbcDataSource;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +33,9 @@ class LeasePageTest {
 
     private static final String HOSTILE = "<img src=x onerror=document.body.remove()>";
 
+    private static final String WEB_ONLY =
+            BootModules.only("actuate", "health", "http", "jackson", "servlet", "tomcat", "web.", "webmvc");
+
     @TempDir
     Path directory;
 
@@ -45,12 +46,6 @@ class LeasePageTest {
     void begin() {
         database.setURL("jdbc:h2:mem:" + UUID.randomUUID()
                 + ";DB_CLOSE_DELAY=-1;INIT=RUNSCRIPT FROM 'classpath:io/leasehold/jdbc/schema-h2.sql'");
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(60));
-    }
-
-    @AfterEach
-    void reset() {
-        Awaitility.reset();
     }
 
     @Test
@@ -132,12 +127,13 @@ class LeasePageTest {
                 .properties(
                         "lease.leases.feeds.partitions=12",
                         "lease.file.path=" + directory.resolve("leases"),
+                        "lease.ttl=1h",
+                        "lease.drain-timeout=10s",
                         "lease.renew-interval=500ms",
                         "lease.holder-id=" + holder,
                         "server.port=0",
                         "spring.main.banner-mode=off",
-                        "spring.autoconfigure.exclude=org.springframework.boot.devtools.autoconfigure"
-                                + ".LocalDevToolsAutoConfiguration",
+                        WEB_ONLY,
                         "management.endpoints.web.exposure.include=lease")
                 .run();
     }
@@ -183,8 +179,12 @@ class LeasePageTest {
     }
 
     private Application start(String holder, String... more) {
+        // The default ttl, because the pictures show it.
         Stream<String> all = Stream.of(
                 "lease.holder-id=" + holder,
+                WEB_ONLY,
+                "lease.ttl=30s",
+                "lease.renew-interval=1s",
                 "lease.listeners=orders, prices",
                 "spring.main.sources=" + Listeners.class.getName(),
                 "management.endpoints.web.exposure.include=lease");

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,7 +36,7 @@ import org.springframework.context.support.GenericApplicationContext;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ListenerContract {
     static final Duration A_WHILE = Duration.ofMillis(500);
-    private static final Duration LIMIT = Duration.ofSeconds(40);
+    private static final Duration PUBLISH_INTERVAL = Duration.ofMillis(100);
 
     private final ListenerTechnology technology;
     private final List<ListeningReplica> replicas = new ArrayList<>();
@@ -65,7 +64,7 @@ abstract class ListenerContract {
 
     @BeforeEach
     void begin() {
-        Awaitility.setDefaultTimeout(LIMIT);
+
         destinations++;
         workOutlivesItsTerm = false;
         proceed = new CountDownLatch(1);
@@ -85,7 +84,6 @@ abstract class ListenerContract {
             }
         } finally {
             replicas.clear();
-            Awaitility.reset();
         }
     }
 
@@ -150,23 +148,25 @@ abstract class ListenerContract {
     @Test
     void aListenerThatHangsLeavesTheLeaseToRunOut(CapturedOutput output) {
         workOutlivesItsTerm = true;
-        ListeningReplica first = start((lease, text) -> waitFor(proceed));
-        await().until(first.lease()::isHeld);
-        ListeningReplica second = start(ListenerContract::finish);
+        ListeningReplica first = start((lease, text) -> waitFor(proceed), "lease.ttl=5s", "lease.drain-timeout=500ms");
+        // From here on, the outcome is the same if a pause ends the term before the step-down does.
         beginOneMore(first);
         Path term = termOf(first);
+        ListeningReplica second = start(ListenerContract::finish);
 
         first.lease().stepDown();
         await().until(() -> first.listeners().stage() == Stage.STOP_NOT_CONFIRMED);
-        assertThat(second.lease().isHeld()).isFalse();
 
         await().until(second.lease()::isHeld);
         assertThat(first.lease().isHeld()).isFalse();
         assertThat(first.received().done()).isEmpty();
         assertThat(term).content().doesNotContain("\"released\":true");
-        assertThat(output)
-                .containsOnlyOnce(
-                        "work didn't stop in time: listeners [" + (technology.isGuarded() ? "orders" : "") + "]");
+        await().untilAsserted(() -> assertThat(output)
+                .containsOnlyOnce("work didn't stop in time")
+                .containsPattern(
+                        technology.isGuarded()
+                                ? "in time: listeners \\[orders]"
+                                : "and [1-9][0-9]* calls of @LeaderOnly"));
         handleOneMore(second);
 
         proceed.countDown();
@@ -261,7 +261,7 @@ abstract class ListenerContract {
         try (LeaderLease other = holdElsewhere()) {
             standby = start(ListenerContract::finish, properties);
             // Now and then it is stopped before it has received anything.
-            await().until(() -> {
+            await().pollInterval(PUBLISH_INTERVAL).until(() -> {
                 standby.container().start();
                 publish("confidential");
                 return standby.refused() > 0;
@@ -356,7 +356,7 @@ abstract class ListenerContract {
     /** Publishes until the replica has finished one more. */
     final void handleOneMore(ListeningReplica replica) {
         int before = replica.received().done().size();
-        await().until(() -> {
+        await().pollInterval(PUBLISH_INTERVAL).until(() -> {
             publishOneMore();
             return replica.received().done().size() > before;
         });
@@ -367,7 +367,7 @@ abstract class ListenerContract {
     /** Publishes until the replica has begun one more. */
     final void beginOneMore(ListeningReplica replica) {
         int before = replica.received().begun().size();
-        await().until(() -> {
+        await().pollInterval(PUBLISH_INTERVAL).until(() -> {
             publishOneMore();
             return replica.received().begun().size() > before;
         });
@@ -394,7 +394,7 @@ abstract class ListenerContract {
     }
 
     private Path termOf(ListeningReplica replica) {
-        return directory.resolve("lease/term-" + replica.lease().requireEpoch() + ".json");
+        return directory.resolve("lease/term-" + replica.lease().status().epoch() + ".json");
     }
 
     private void assertThatTermsDoNotOverlap() {

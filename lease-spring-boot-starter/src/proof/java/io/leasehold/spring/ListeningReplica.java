@@ -18,20 +18,18 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 
-/** An application as a user would write it: a listener, the starter, and five properties. */
+/** An application as a user would write it: a listener, the starter, and a few properties. */
 record ListeningReplica(
         ConfigurableApplicationContext context, LeaderLease lease, SmartLifecycle container, Received received)
         implements AutoCloseable {
 
-    /**
-     * The drain timeout is above the second that a container's consumers may take to see that they are stopped; what remains
-     * outlives a disk that stands still for some seconds.
-     */
-    private static final String[] SHORT = {
+    /** No term expires on a slow machine, and none ends because a broker takes long to start. */
+    private static final String[] PROPERTIES = {
         "lease.name=orders",
-        "lease.ttl=8s",
+        "lease.ttl=1h",
         "lease.renew-interval=150ms",
-        "lease.drain-timeout=1500ms",
+        "lease.drain-timeout=30s",
+        "lease.start-attempts=100",
         "lease.listeners=*",
     };
 
@@ -43,7 +41,7 @@ record ListeningReplica(
         Received received = new Received(work);
         ConfigurableApplicationContext context = new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)
-                .properties(SHORT)
+                .properties(PROPERTIES)
                 .properties("spring.main.banner-mode=off")
                 .properties(technology.properties())
                 .properties(properties)

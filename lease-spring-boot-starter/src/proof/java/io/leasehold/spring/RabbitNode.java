@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
+import io.leasehold.ReservedPorts;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,12 +19,12 @@ import org.springframework.util.FileSystemUtils;
 /** A RabbitMQ node as a child process, with ports, files, a cookie and a port mapper of its own. */
 final class RabbitNode {
     private static final Path PROGRAM = Path.of("/usr/lib/rabbitmq/bin/rabbitmq-server");
-    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String LOOPBACK = InetAddress.getLoopbackAddress().getHostAddress();
 
-    private final int port = freePort();
-    private final int distributionPort = freePort();
-    private final int mapperPort = freePort();
+    private final int port = ReservedPorts.next();
+    private final int distributionPort = ReservedPorts.next();
+    private final int mapperPort = ReservedPorts.next();
     private final Thread atExit = new Thread(this::end);
     private @Nullable Path directory;
     private @Nullable Process mapper;
@@ -97,6 +97,8 @@ final class RabbitNode {
                         Map.entry("RABBITMQ_ENABLED_PLUGINS_FILE", home + "/plugins"),
                         Map.entry("RABBITMQ_CONF_ENV_FILE", home + "/absent"),
                         Map.entry("RABBITMQ_CONFIG_FILE", home + "/absent"),
+                        // Idle schedulers would spin, and take the processors from the tests.
+                        Map.entry("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "+sbwt none +sbwtdcpu none +sbwtdio none"),
                         // The script then becomes the node instead of starting it.
                         Map.entry("RUNNING_UNDER_SYSTEMD", "1")));
         return builder.start();
@@ -107,14 +109,6 @@ final class RabbitNode {
             return socket.isConnected();
         } catch (IOException e) {
             return false;
-        }
-    }
-
-    private static int freePort() {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new IllegalStateException(e);
         }
     }
 }

@@ -4,10 +4,12 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.config.ContainerCustomizer;
 import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.GenericApplicationContext;
@@ -45,6 +47,7 @@ final class RabbitTechnology implements ListenerTechnology {
     @Override
     public String[] properties() {
         return new String[] {
+            BootModules.only("amqp", "rabbit"),
             "spring.rabbitmq.host=127.0.0.1",
             "spring.rabbitmq.port=" + node.port(),
             "spring.rabbitmq.listener.type=" + kind,
@@ -55,6 +58,7 @@ final class RabbitTechnology implements ListenerTechnology {
     public void addListener(GenericApplicationContext context, Consumer<String> handler) {
         context.registerBean(
                 Queue.class, () -> new Queue(context.getEnvironment().getRequiredProperty("destination")));
+        context.registerBean(ShortWaits.class);
         context.registerBean(Orders.class, () -> new Orders(handler));
     }
 
@@ -79,6 +83,15 @@ final class RabbitTechnology implements ListenerTechnology {
             }
         } finally {
             connections.destroy();
+        }
+    }
+
+    /** By default, a stop takes up to a second, and a reconnect five. */
+    static final class ShortWaits implements ContainerCustomizer<SimpleMessageListenerContainer> {
+        @Override
+        public void configure(SimpleMessageListenerContainer container) {
+            container.setReceiveTimeout(100);
+            container.setRecoveryInterval(500);
         }
     }
 

@@ -75,6 +75,7 @@ class RabbitTest extends ListenerContract {
         List<String> received = new CopyOnWriteArrayList<>();
         SimpleMessageListenerContainer container = new SimpleMessageListenerContainer();
         container.setConsumerBatchEnabled(kind.batch);
+        container.setReceiveTimeout(100);
         container.setQueueNames("kinds");
         container.setMessageListener(kind.listener(received::add));
         ListeningReplica replica;

@@ -7,6 +7,10 @@ public final class RedisProperties {
     private RedisProperties() {}
 
     public static String[] of(RedisServer server) {
-        return new String[] {"spring.data.redis.host=127.0.0.1", "spring.data.redis.port=" + server.port()};
+        return new String[] {
+            BootModules.only("data.redis"),
+            "spring.data.redis.host=127.0.0.1",
+            "spring.data.redis.port=" + server.port()
+        };
     }
 }

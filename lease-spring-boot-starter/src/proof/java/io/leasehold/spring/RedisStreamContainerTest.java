@@ -9,9 +9,7 @@ import io.leasehold.spring.redis.GuardedStreamMessageListenerContainer;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.data.redis.connection.stream.MapRecord;
 import org.springframework.data.redis.connection.stream.StreamOffset;
@@ -25,15 +23,9 @@ class RedisStreamContainerTest {
     private final LeaderLease other = new LeaderLease(LeaderLifecycleTest.SETTINGS, store, null);
     private final Reading reading = new Reading();
 
-    @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
-    }
-
     @AfterEach
     void closeOther() {
         other.close();
-        Awaitility.reset();
     }
 
     @Test

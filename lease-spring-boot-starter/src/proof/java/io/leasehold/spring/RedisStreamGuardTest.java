@@ -9,10 +9,8 @@ import io.leasehold.redis.RedisServer;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.redis.GuardedStreamMessageListenerContainer;
 import io.leasehold.store.LeaseStore;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,15 +49,13 @@ class RedisStreamGuardTest {
     }
 
     @BeforeEach
-    void waitLong() {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(30));
+    void flush() {
         SERVER.command("FLUSHALL");
     }
 
     @AfterEach
     void closeOther() {
         other.close();
-        Awaitility.reset();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.leasehold.sample;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.ReservedPorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs what was processed ahead of time at the build. */
 class AotIT {
-    private static final Duration LONG = Duration.ofMinutes(2);
+    private static final Duration LONG = Duration.ofMinutes(4);
 
     @TempDir
     private Path directory;
@@ -26,12 +27,17 @@ class AotIT {
         Process replica = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Dspring.aot.enabled=true",
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
                         "-jar",
                         System.getProperty("sample.jar"),
                         "replica",
                         "--server.port=0",
-                        "--sample.broker-port=1",
+                        "--sample.broker-port=" + ReservedPorts.next(),
                         "--spring.datasource.url=jdbc:h2:mem:sample;MODE=PostgreSQL",
+                        "--lease.ttl=1h",
+                        "--lease.renew-interval=10s",
+                        "--lease.drain-timeout=30s",
                         "--lease.store=file",
                         "--lease.state.store=jdbc",
                         "--lease.file.path=" + lease)
@@ -39,11 +45,15 @@ class AotIT {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            await().atMost(LONG).until(() -> Files.exists(lease.resolve("term-1.json")) || !replica.isAlive());
             await().atMost(LONG)
-                    .until(() -> Files.readString(lease.resolve("term-1.json"), StandardCharsets.UTF_8)
-                                    .contains("\"sequence\":")
-                            || !replica.isAlive());
+                    .pollInterval(Duration.ofMillis(100))
+                    .failFast(() -> assertThat(replica.isAlive())
+                            .as(Files.readString(output))
+                            .isTrue())
+                    .untilAsserted(() -> assertThat(output)
+                            .content()
+                            .contains("Started SampleApplication")
+                            .containsPattern("Lease sample: [^ ]+ leads with epoch 1"));
             replica.destroy();
 
             assertThat(replica.waitFor(LONG.toSeconds(), TimeUnit.SECONDS))

@@ -23,8 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the built jar as a user would, with real processes that are killed and frozen. */
 @DisabledOnOs(OS.WINDOWS)
 class DemoIT {
-    private static final int LONGEST_RUN_MINUTES = 10;
+    private static final int LONGEST_RUN_MINUTES = 15;
     private static final Pattern PAGE = Pattern.compile("Watch it live: (http://\\S+)/ui");
+    private static final Pattern LATER_EPOCH = Pattern.compile("\"epoch\":([2-9]|\\d{2})");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -36,17 +37,20 @@ class DemoIT {
         Process demo = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Djava.io.tmpdir=" + directory,
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
                         "-jar",
                         System.getProperty("sample.jar"),
                         "demo",
-                        "--calm=1s")
+                        "--calm=1s",
+                        "--patience=5m")
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
         int status;
         boolean seen;
         try {
-            seen = showsTheSecondLeader(output, demo);
+            seen = showsALaterLeader(output, demo);
             status = demo.waitFor();
         } finally {
             demo.destroy();
@@ -66,7 +70,7 @@ class DemoIT {
     }
 
     /** Whether the page that the demo names has live data after a fail-over. */
-    private static boolean showsTheSecondLeader(Path output, Process demo) throws IOException, InterruptedException {
+    private static boolean showsALaterLeader(Path output, Process demo) throws IOException, InterruptedException {
         HttpClient client = HttpClient.newHttpClient();
         while (demo.isAlive()) {
             Matcher page = PAGE.matcher(Files.readString(output, StandardCharsets.UTF_8));
@@ -74,14 +78,16 @@ class DemoIT {
                 HttpRequest json =
                         HttpRequest.newBuilder(URI.create(page.group(1))).build();
                 try {
-                    if (client.send(json, BodyHandlers.ofString()).body().contains("\"epoch\":2")) {
+                    if (LATER_EPOCH
+                            .matcher(client.send(json, BodyHandlers.ofString()).body())
+                            .find()) {
                         return true;
                     }
                 } catch (IOException e) {
                     // The page ends with the demo.
                 }
             }
-            Thread.sleep(100);
+            Thread.sleep(250);
         }
         return false;
     }

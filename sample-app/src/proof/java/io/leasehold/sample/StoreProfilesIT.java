@@ -8,13 +8,14 @@ import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.mockwebserver.Context;
 import io.fabric8.mockwebserver.MockWebServer;
 import io.leasehold.Requirements;
+import io.leasehold.ReservedPorts;
 import io.leasehold.kubernetes.UnhinderedDispatcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,14 +25,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
+import org.h2.tools.Server;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two replicas of the built jar with one more profile: one leads, and when it ends the other one does. */
 class StoreProfilesIT {
-    private static final Duration LONG = Duration.ofMinutes(2);
-    private static final Pattern LEADS = Pattern.compile(": \\S+ leads with epoch (\\d+)");
+    private static final Duration LONG = Duration.ofMinutes(4);
+    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Pattern LEADS = Pattern.compile("Lease sample: \\S+ leads with epoch (\\d+)");
     private static final Path REDIS = Path.of("/usr/bin/redis-server");
 
     /** Held here, or its level would be forgotten with it: it tells of every request. */
@@ -41,6 +45,8 @@ class StoreProfilesIT {
     private Path directory;
 
     private final List<Process> processes = new ArrayList<>();
+
+    private Server database;
 
     private record Replica(Process process, Path output) {
         /** The epoch of its last term; 0 where it has led none. */
@@ -61,11 +67,18 @@ class StoreProfilesIT {
         }
     }
 
+    /** In this process, so that it outlives the leader. */
+    @BeforeEach
+    void startDatabase() throws SQLException {
+        database = Server.createTcpServer("-tcpPort", "0", "-ifNotExists").start();
+    }
+
     @AfterEach
     void endAll() throws InterruptedException {
         for (Process process : processes) {
             process.destroyForcibly().waitFor();
         }
+        database.stop();
     }
 
     private Process start(Path output, Map<String, String> environment, List<String> command) throws IOException {
@@ -81,16 +94,16 @@ class StoreProfilesIT {
             throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-jar",
                 System.getProperty("sample.jar"),
                 "replica",
                 "--spring.profiles.include=" + profile,
                 "--server.port=0",
-                // An embedded database may be closed before the release, which then waits for the ttl.
-                "--lease.ttl=10s",
-                "--sample.broker-port=1",
-                "--spring.datasource.url=jdbc:h2:file:" + directory.resolve("database")
-                        + ";AUTO_SERVER=TRUE;MODE=PostgreSQL"));
+                "--sample.broker-port=" + ReservedPorts.next(),
+                "--spring.datasource.url=jdbc:h2:tcp://127.0.0.1:" + database.getPort() + "/mem:" + profile
+                        + ";DB_CLOSE_DELAY=-1;MODE=PostgreSQL"));
         command.addAll(List.of(options));
         Path output = directory.resolve(name);
         return new Replica(start(output, environment, command), output);
@@ -99,18 +112,25 @@ class StoreProfilesIT {
     private void handsOver(String profile, Map<String, String> environment, String... options) throws Exception {
         Replica one = replica("one", profile, environment, options);
         Replica two = replica("two", profile, environment, options);
-        await().atMost(LONG).until(() -> one.epoch() > 0 || two.epoch() > 0 || !one.process.isAlive());
-        boolean first = one.epoch() > 0;
-        assertThat(two.epoch() > 0).as(one.text()).isNotEqualTo(first);
+        await().atMost(LONG)
+                .pollInterval(POLL)
+                .failFast(() ->
+                        assertThat(processes).as(() -> one.text() + two.text()).allMatch(Process::isAlive))
+                .untilAsserted(() -> {
+                    assertThat(one.text()).contains("Started SampleApplication");
+                    assertThat(two.text()).contains("Started SampleApplication");
+                    assertThat(one.text() + two.text()).containsPattern(LEADS).contains("Lease sample: on standby, ");
+                });
+        boolean first = one.epoch() > two.epoch();
         Replica leader = first ? one : two;
         Replica standby = first ? two : one;
         long epoch = leader.epoch();
-        await().atMost(LONG).until(() -> standby.text().contains("Started SampleApplication"));
+
         leader.process.destroy();
         assertThat(leader.process.waitFor(LONG.toSeconds(), TimeUnit.SECONDS))
                 .as(leader.text())
                 .isTrue();
-        await().atMost(LONG).until(() -> standby.epoch() > 0 || !standby.process.isAlive());
+        await().atMost(LONG).pollInterval(POLL).until(() -> standby.epoch() > epoch || !standby.process.isAlive());
         assertThat(standby.epoch()).as(standby.text()).isGreaterThan(epoch);
     }
 
@@ -122,10 +142,7 @@ class StoreProfilesIT {
     @Test
     void aLeaseInRedis() throws Exception {
         Requirements.require(Files.isExecutable(REDIS), "there is no " + REDIS + " (package redis-server)");
-        int port;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            port = socket.getLocalPort();
-        }
+        int port = ReservedPorts.next();
         Process unused = start(
                 directory.resolve("redis"),
                 Map.of(),

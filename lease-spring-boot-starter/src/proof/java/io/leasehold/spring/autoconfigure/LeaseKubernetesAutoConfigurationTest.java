@@ -15,6 +15,7 @@ import io.fabric8.mockwebserver.http.Dispatcher;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.fabric8.mockwebserver.http.RecordedRequest;
 import io.leasehold.LeaderLease;
+import io.leasehold.ReservedPorts;
 import io.leasehold.kubernetes.UnhinderedDispatcher;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
@@ -24,9 +25,7 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
@@ -49,7 +48,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 class LeaseKubernetesAutoConfigurationTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final String NO_SERVER = "http://127.0.0.1:" + ReservedPorts.next();
 
     /** Held here, or its level would be forgotten with it: it tells of every request. */
     private static final Logger REQUEST_LOG = Logger.getLogger(MockWebServer.class.getName());
@@ -59,7 +58,12 @@ class LeaseKubernetesAutoConfigurationTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())
-            .withPropertyValues("lease.name=orders", "lease.store=kubernetes");
+            .withPropertyValues(
+                    "lease.name=orders",
+                    "lease.store=kubernetes",
+                    "lease.ttl=1h",
+                    "lease.renew-interval=20s",
+                    "lease.retry-delay=100ms");
 
     @BeforeAll
     static void startServer() {
@@ -67,6 +71,9 @@ class LeaseKubernetesAutoConfigurationTest {
         server = newServer(new KubernetesCrudDispatcher());
         server.init();
         client = server.createClient();
+        // Loads the client's classes, which would count against the time limit of the check at startup.
+        assertThat(client.leases().list().getItems()).isEmpty();
+        assertThat(client.configMaps().list().getItems()).isEmpty();
     }
 
     @AfterAll
@@ -100,7 +107,7 @@ class LeaseKubernetesAutoConfigurationTest {
     void aLeaseAndItsStateAreObjectsOfTheApplicationsNamespace() {
         withClient().withPropertyValues("lease.kubernetes.name=first").run(context -> {
             LeaderLease lease = context.getBean(LeaderLease.class);
-            await().atMost(PATIENCE).until(lease::isHeld);
+            await().until(lease::isHeld);
             assertThat(context.getBean(LeaseStore.class).location()).startsWith("kubernetes:");
             assertThat(context.getBean(StateStore.class).location()).startsWith("kubernetes:");
             context.getBean(LeaderState.class).commit("orders", "17");
@@ -122,7 +129,7 @@ class LeaseKubernetesAutoConfigurationTest {
         inFiles.run(context -> assertThat(context).doesNotHaveBean(CrashDetector.class));
         inFiles.withPropertyValues("lease.kubernetes.detect-crashes=true").run(context -> {
             assertThat(context.getBeanProvider(CrashDetector.class).stream()).hasSize(1);
-            await().atMost(PATIENCE).until(context.getBean(LeaderLease.class)::isHeld);
+            await().until(context.getBean(LeaderLease.class)::isHeld);
         });
         inFiles.withPropertyValues("lease.kubernetes.detect-crashes=true", "spring.main.cloud-platform=none")
                 .run(context -> {
@@ -140,20 +147,17 @@ class LeaseKubernetesAutoConfigurationTest {
                 .withBean(
                         KubernetesClient.class,
                         () -> newClient(client.getMasterUrl().toString()))
-                .withPropertyValues(
-                        "lease.store=kubernetes", "lease.leases.north.ttl=30s", "lease.leases.south.ttl=30s")
+                .withPropertyValues("lease.store=kubernetes", "lease.leases.north.ttl=1h", "lease.leases.south.ttl=1h")
                 .run(context -> {
                     assertThat(context).hasNotFailed();
-                    context.getBeansOfType(LeaderLease.class)
-                            .values()
-                            .forEach(lease -> await().atMost(PATIENCE).until(lease::isHeld));
+                    context.getBeansOfType(LeaderLease.class).values().forEach(lease -> await().until(lease::isHeld));
                     assertThat(client.leases().withName("north").get()).isNotNull();
                     assertThat(client.leases().withName("south").get()).isNotNull();
                 });
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"lease.leases.north.ttl=30s", "lease.spread=true"})
+    @ValueSource(strings = {"lease.leases.north.ttl=1h", "lease.spread=true"})
     void severalLeasesCannotShareAnObject(String several) {
         new ApplicationContextRunner()
                 .withConfiguration(
@@ -176,7 +180,7 @@ class LeaseKubernetesAutoConfigurationTest {
                         "lease.kubernetes.name=second")
                 .run(context -> {
                     LeaderLease lease = context.getBean(LeaderLease.class);
-                    await().atMost(PATIENCE).until(lease::isHeld);
+                    await().until(lease::isHeld);
                     assertThat(client.configMaps().withName("second-state").get())
                             .isNotNull();
                     assertThat(client.leases().withName("second").get()).isNull();
@@ -186,7 +190,7 @@ class LeaseKubernetesAutoConfigurationTest {
     @Test
     void severalClientsNeedAPrimaryOne() {
         ApplicationContextRunner two =
-                withClient().withBean("other", KubernetesClient.class, () -> newClient("http://x"));
+                withClient().withBean("other", KubernetesClient.class, () -> newClient(NO_SERVER));
         two.run(context -> assertThat(context)
                 .getFailure()
                 .rootCause()
@@ -236,7 +240,7 @@ class LeaseKubernetesAutoConfigurationTest {
     void whereNobodyNamesANamespaceThePropertyIsNamed() {
         Config nowhere = new ConfigBuilder(Config.empty())
                 .withAutoConfigure(false)
-                .withMasterUrl("http://localhost:1")
+                .withMasterUrl(NO_SERVER)
                 .build();
         ApplicationContextRunner without = runner.withBean(
                 KubernetesClient.class,
@@ -250,7 +254,7 @@ class LeaseKubernetesAutoConfigurationTest {
 
     @Test
     void withoutAClientOfItsOwnTheApplicationIsWhereTheLibraryFindsIt() {
-        String before = System.setProperty("kubernetes.master", "http://localhost:1");
+        String before = System.setProperty("kubernetes.master", NO_SERVER);
         try {
             runner.withPropertyValues("lease.kubernetes.namespace=shop")
                     .run(context -> assertThat(context.getBean(LeaseStore.class).location())
@@ -266,22 +270,18 @@ class LeaseKubernetesAutoConfigurationTest {
 
     @Test
     void anApplicationThatStartsBeforeTheServerLeadsOnceItIsThere() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = ReservedPorts.next();
         KubernetesMockServer late = newServer(new KubernetesCrudDispatcher());
-        runner.withPropertyValues("lease.ttl=6s")
-                .withBean(KubernetesClient.class, () -> newClient("http://localhost:" + port))
+        runner.withBean(KubernetesClient.class, () -> newClient("http://localhost:" + port))
                 .run(context -> {
                     assertThat(context).hasNotFailed();
                     LeaderLease lease = context.getBean(LeaderLease.class);
                     HealthIndicator health = context.getBean("leaseHealthIndicator", HealthIndicator.class);
-                    await().atMost(PATIENCE).until(() -> !lease.status().reachable());
+                    await().until(() -> !lease.status().reachable());
                     assertThat(Objects.requireNonNull(health.health()).getStatus())
                             .isNotEqualTo(Status.UP);
                     late.init(InetAddress.getLoopbackAddress(), port);
-                    await().atMost(PATIENCE).until(lease::isHeld);
+                    await().until(lease::isHeld);
                 });
         late.destroy();
     }
@@ -337,12 +337,11 @@ class LeaseKubernetesAutoConfigurationTest {
                     assertThat(context).hasNotFailed();
                     code.set(403);
                     HealthIndicator health = context.getBean("leaseHealthIndicator", HealthIndicator.class);
-                    await().atMost(PATIENCE)
-                            .untilAsserted(() -> assertThat(Objects.requireNonNull(health.health())
-                                            .getDetails()
-                                            .toString())
-                                    .contains("to get leases.coordination.k8s.io")
-                                    .contains("a Role with the verb get"));
+                    await().untilAsserted(() -> assertThat(Objects.requireNonNull(health.health())
+                                    .getDetails()
+                                    .toString())
+                            .contains("to get leases.coordination.k8s.io")
+                            .contains("a Role with the verb get"));
                 });
         strict.destroy();
     }
@@ -355,11 +354,10 @@ class LeaseKubernetesAutoConfigurationTest {
                         () -> newClient(client.getMasterUrl().toString()))
                 .withPropertyValues("lease.kubernetes.name=third")
                 .run(context -> {
-                    await().atMost(PATIENCE).until(context.getBean(LeaderLease.class)::isHeld);
+                    await().until(context.getBean(LeaderLease.class)::isHeld);
                     assertThat(clientThreads(before)).isNotEmpty();
                 });
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(clientThreads(before)).isEmpty());
+        await().untilAsserted(() -> assertThat(clientThreads(before)).isEmpty());
     }
 
     private static List<String> clientThreads(Set<Thread> before) {

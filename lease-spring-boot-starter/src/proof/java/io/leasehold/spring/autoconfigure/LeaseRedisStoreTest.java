@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.ReservedPorts;
 import io.leasehold.redis.RedisServer;
 import io.leasehold.spring.RedisProperties;
 import io.leasehold.spring.StarterAutoConfigurations;
@@ -16,12 +17,12 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +33,8 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
@@ -60,13 +63,18 @@ class LeaseRedisStoreTest {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
                 .withConfiguration(StarterAutoConfigurations.all())
-                .withPropertyValues("lease.name=orders", "lease.store=redis", "lease.ttl=3s")
+                .withPropertyValues(
+                        "lease.name=orders",
+                        "lease.store=redis",
+                        "lease.ttl=1h",
+                        "lease.renew-interval=20s",
+                        "lease.retry-delay=100ms")
                 .withPropertyValues(RedisProperties.of(SERVER));
     }
 
     @Test
     void theApplicationsRedisIsEnoughToLead() {
-        runner().withPropertyValues("lease.ttl=60s").run(context -> {
+        runner().run(context -> {
             LeaderLease lease = context.getBean(LeaderLease.class);
             await().until(lease::isHeld);
             assertThat(context.getBean(LeaseStore.class).location()).startsWith("redis:");
@@ -75,9 +83,9 @@ class LeaseRedisStoreTest {
             assertThat(SERVER.command("HGET", "lease:{orders}:lease", "epoch")).isEqualTo("1");
             assertThat(SERVER.command("EXISTS", "lease:{orders}:state")).isEqualTo(":1");
         });
-        runner().withPropertyValues("lease.ttl=60s").run(context -> {
+        runner().run(context -> {
             LeaderLease lease = context.getBean(LeaderLease.class);
-            await().atMost(Duration.ofSeconds(30)).until(lease::isHeld);
+            await().until(lease::isHeld);
             assertThat(lease.requireEpoch()).isEqualTo(2);
             assertThat(context.getBean(LeaderState.class).get("a")).contains("1");
         });
@@ -141,11 +149,13 @@ class LeaseRedisStoreTest {
             await().untilAsserted(() -> assertThat(
                             Objects.requireNonNull(health.health(true)).getStatus())
                     .isEqualTo(Status.DOWN));
-            assertThat(lease.status().lastFailure()).contains("lease:{orders}:lease");
+            await().untilAsserted(() -> assertThat(lease.status().lastFailure()).contains("lease:{orders}:lease"));
             assertThat(lease.status().phase()).isEqualTo(Phase.STANDBY);
             SERVER.start();
             await().until(lease::isHeld);
-            assertThat(Objects.requireNonNull(health.health(true)).getStatus()).isEqualTo(Status.UP);
+            await().untilAsserted(() -> assertThat(
+                            Objects.requireNonNull(health.health(true)).getStatus())
+                    .isEqualTo(Status.UP));
         });
     }
 
@@ -154,7 +164,6 @@ class LeaseRedisStoreTest {
     void aPermissionThatIsMissingEndsTheStart(String store, String state, String what) {
         SERVER.command("ACL", "SETUSER", "app", "reset", "on", ">secret", "~lease:*", "&lease:*", "+@all", "-hset");
         runner().withPropertyValues(
-                        "lease.ttl=60s",
                         "lease.store=" + store,
                         "lease.state.store=" + state,
                         "lease.file.path=" + directory.resolve("lease"),
@@ -171,18 +180,17 @@ class LeaseRedisStoreTest {
     }
 
     @Test
-    void aServerThatIsSilentHoldsUpTheStartForSecondsOnly() throws Exception {
+    @ExtendWith(OutputCaptureExtension.class)
+    void aServerThatIsSilentHoldsUpTheStartForSecondsOnly(CapturedOutput output) throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
-            long begunNs = System.nanoTime();
+
             runner().withPropertyValues(
-                            "lease.ttl=10m",
-                            "spring.data.redis.host=127.0.0.1",
-                            "spring.data.redis.port=" + silent.getLocalPort())
+                            "spring.data.redis.host=127.0.0.1", "spring.data.redis.port=" + silent.getLocalPort())
                     .run(context -> {
                         assertThat(context).hasNotFailed();
-                        assertThat(Duration.ofNanos(System.nanoTime() - begunNs))
-                                .as("less than one call's time")
-                                .isLessThan(Duration.ofSeconds(50));
+                        assertThat(output)
+                                .as("the start gave up before the call did")
+                                .containsPattern("reached yet; retrying\\s+java.util.concurrent.TimeoutException");
                         silent.close();
                     });
         }
@@ -207,7 +215,7 @@ class LeaseRedisStoreTest {
                         DataRedisAutoConfiguration.class,
                         LeaseAutoConfiguration.class,
                         LeaseRedisStoreAutoConfiguration.class))
-                .withPropertyValues("lease.store=redis", "lease.leases.orders.ttl=3s", "lease.leases.bills.ttl=3s")
+                .withPropertyValues("lease.store=redis", "lease.leases.orders.ttl=1h", "lease.leases.bills.ttl=1h")
                 .withPropertyValues(RedisProperties.of(SERVER))
                 .run(context -> {
                     await().until(() -> context.getBeansOfType(LeaderLease.class).values().stream()
@@ -271,7 +279,8 @@ class LeaseRedisStoreTest {
                 "cluster");
         refused(runner().withPropertyValues("lease.redis.key-prefix={x}"), "lease.redis.key-prefix", "braces");
         refused(
-                runner().withPropertyValues("spring.data.redis.masterreplica.nodes=127.0.0.1:1,127.0.0.1:2"),
+                runner().withPropertyValues("spring.data.redis.masterreplica.nodes=127.0.0.1:" + SERVER.port()
+                        + ",127.0.0.1:" + ReservedPorts.next()),
                 "which node is the master");
     }
 }

@@ -2,9 +2,9 @@ package io.leasehold.spring.metrics;
 
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.ReservedPorts;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -13,12 +13,14 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import tools.jackson.databind.json.JsonMapper;
 
-/** A real Prometheus server in a process of its own, with the starter's alert rules. It asks its targets every five seconds. */
+/** A real Prometheus server in a process of its own, with the starter's alert rules. It asks its targets every two seconds. */
 final class PrometheusServer implements AutoCloseable {
     private static final String HOST = InetAddress.getLoopbackAddress().getHostAddress();
     private static final Pattern VALUE = Pattern.compile("\\[[0-9.]+,\"[0-9.e+-]+\"]");
@@ -30,10 +32,10 @@ final class PrometheusServer implements AutoCloseable {
 
     /** Returns when it answers. */
     PrometheusServer(Path directory, int... targets) throws IOException {
-        address = HOST + ":" + freePort();
+        address = HOST + ":" + ReservedPorts.next();
         Path configuration = directory.resolve("prometheus.yml");
         Files.writeString(configuration, """
-                global: { scrape_interval: 5s, evaluation_interval: 5s }
+                global: { scrape_interval: 2s, evaluation_interval: 5s }
                 rule_files: [ '%s' ]
                 scrape_configs:
                   - job_name: orders
@@ -48,6 +50,8 @@ final class PrometheusServer implements AutoCloseable {
                         "/usr/bin/prometheus",
                         "--config.file=" + configuration,
                         "--storage.tsdb.path=" + directory.resolve("data"),
+                        // In a query about the future, a series lasts unless its target has gone.
+                        "--query.lookback-delta=1d",
                         "--web.listen-address=" + address)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -61,8 +65,26 @@ final class PrometheusServer implements AutoCloseable {
     boolean hasSeen(String query) throws IOException, InterruptedException {
         String expression =
                 query.replace("$namespace", ".*").replace("$name", "orders").replace("$__rate_interval", "1m");
-        String answer = get("/api/v1/query_range?step=1&start=" + begun.getEpochSecond() + "&end="
-                + Instant.now().getEpochSecond() + "&query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
+        return hasValue(
+                expression,
+                "/api/v1/query_range?step=1&start=" + begun.getEpochSecond() + "&end="
+                        + Instant.now().getEpochSecond());
+    }
+
+    /** Whether the condition of a loaded alert rule will hold after some time, if nothing changes. */
+    boolean willAlert(String alert, Duration after) throws IOException, InterruptedException {
+        String condition = JsonMapper.shared().readTree(get("/api/v1/rules")).findParents("query").stream()
+                .filter(rule -> rule.get("name").asString().equals(alert))
+                .findFirst()
+                .orElseThrow()
+                .get("query")
+                .asString();
+        return hasValue(
+                condition, "/api/v1/query?time=" + Instant.now().plus(after).getEpochSecond());
+    }
+
+    private boolean hasValue(String expression, String path) throws IOException, InterruptedException {
+        String answer = get(path + "&query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
         if (!answer.startsWith("{\"status\":\"success\"")) {
             throw new IllegalStateException(expression + ": " + answer);
         }
@@ -73,12 +95,6 @@ final class PrometheusServer implements AutoCloseable {
         HttpRequest request =
                 HttpRequest.newBuilder(URI.create("http://" + address + path)).build();
         return client.send(request, BodyHandlers.ofString()).body();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     @Override

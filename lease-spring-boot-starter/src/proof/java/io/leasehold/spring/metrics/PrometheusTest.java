@@ -11,8 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,16 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** The alert rules and the dashboard's queries, as Prometheus understands them. */
 class PrometheusTest {
     private static final Path PROMTOOL = Path.of("/usr/bin/promtool");
+    private static final Duration POLL = Duration.ofMillis(100);
 
     @BeforeEach
-    void waitLong() {
+    void requirePrometheus() {
         Requirements.require(Files.isExecutable(PROMTOOL), "there is no " + PROMTOOL + " (package prometheus)");
-        Awaitility.setDefaultTimeout(Duration.ofMinutes(10));
-    }
-
-    @AfterEach
-    void reset() {
-        Awaitility.reset();
     }
 
     @Test
@@ -49,18 +42,21 @@ class PrometheusTest {
         MeteredApplication first = MeteredApplication.start(leases, states);
         await().until(first.lease()::isHeld);
         MeteredApplication second = MeteredApplication.start(leases, states);
+        Duration later = first.lease().settings().ttl().multipliedBy(2).plusMinutes(2);
         try (PrometheusServer prometheus = new PrometheusServer(directory, first.port(), second.port())) {
             try (first;
                     second) {
-                await().until(() -> prometheus.hasSeen("sum_over_time(lease_standby[1h]) > 1"));
+                await().pollInterval(POLL).until(() -> prometheus.hasSeen("sum_over_time(lease_standby[1h]) > 1"));
+                await().pollInterval(POLL).until(() -> prometheus.hasSeen("sum_over_time(lease_role[1h]) > 1"));
+                await().pollInterval(POLL).until(() -> !prometheus.willAlert("LeaseHasNoLeader", later));
                 first.lease().stepDown();
                 for (String query : MonitoringFiles.queries(MonitoringFiles.DASHBOARD)) {
                     if (!query.startsWith("label_values")) {
-                        await(query).until(() -> prometheus.hasSeen(query));
+                        await(query).pollInterval(POLL).until(() -> prometheus.hasSeen(query));
                     }
                 }
             }
-            await().until(() -> prometheus.hasSeen("ALERTS{alertname=\"LeaseHasNoLeader\",alertstate=\"firing\"}"));
+            await().pollInterval(POLL).until(() -> prometheus.willAlert("LeaseHasNoLeader", later));
         }
     }
 }

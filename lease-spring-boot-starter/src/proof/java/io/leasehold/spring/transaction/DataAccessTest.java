@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.BootModules;
 import io.leasehold.state.LeaderState;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -62,7 +63,9 @@ class DataAccessTest {
         ConfigurableApplicationContext context = new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)
                 .properties(
+                        BootModules.only("jdbc", "transaction", "hibernate", "jpa"),
                         "lease.name=orders",
+                        "lease.ttl=1h",
                         "lease.store=jdbc",
                         "lease.jdbc.initialize-schema=always",
                         "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1")

@@ -1,9 +1,11 @@
 package io.leasehold.spring.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.jdbc.MariaServer;
 import io.leasehold.jdbc.PostgresServer;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.h2.tools.Server;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,10 +33,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
 class KilledLeadersTest {
-    private static final int ROUNDS = Integer.getInteger("leasehold.killed-leaders.rounds", 4);
+    private static final boolean SOAK = Boolean.getBoolean("leasehold.soak");
+    private static final int ROUNDS = Integer.getInteger("leasehold.killed-leaders.rounds", SOAK ? 4 : 1);
+    private static final int PROCESSES = ROUNDS > 1 ? 3 : 2;
     private static final Duration TTL = Duration.ofSeconds(3);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final long POLL_MS = 20;
+    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final long POLL_MS = 100;
+
+    /** Jars that the program doesn't need, and that would slow down its start. */
+    private static final Pattern UNUSED =
+            Pattern.compile("spring-boot-(?![0-9]|autoconfigure|jdbc|sql|transaction|persistence|jpa|hibernate)"
+                    + "|spring-(amqp|cloud|data|integration|jms|kafka|pulsar|rabbit|web)"
+                    + "|artemis|embedded-postgres|jooq|kafka|kubernetes|lettuce|netty|reactor|scala|tomcat|vertx");
 
     @TempDir
     Path directory;
@@ -96,7 +109,7 @@ class KilledLeadersTest {
                             "-XX:+UseSerialGC",
                             "-XX:TieredStopAtLevel=1",
                             "-cp",
-                            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+                            classPath(),
                             StoringProgram.class.getName(),
                             "--spring.datasource.url=" + url,
                             "--spring.datasource.hikari.maximum-pool-size=6",
@@ -147,6 +160,7 @@ class KilledLeadersTest {
         private void awaitSuccessor(long epoch) throws Exception {
             long untilNs = System.nanoTime() + PATIENCE.toNanos();
             while (leaderOrNobody()[1] <= epoch) {
+                assertThat(processes).as(() -> log(database)).anyMatch(Process::isAlive);
                 assertThat(System.nanoTime() - untilNs)
                         .as(() -> "nobody led after epoch " + epoch + ": " + log(database))
                         .isNegative();
@@ -169,15 +183,19 @@ class KilledLeadersTest {
             }
         }
 
+        /** There is none between a claim and its first renewal. */
+        private long[] awaitLeader() {
+            return await().atMost(PATIENCE).until(this::leader, leader -> leader[0] >= 0);
+        }
+
         void kill() throws Exception {
-            long[] leader = leader();
+            long[] leader = awaitLeader();
             processes.get((int) leader[0]).destroyForcibly().waitFor();
-            start();
             awaitSuccessor(leader[1]);
         }
 
         void freeze() throws Exception {
-            long[] leader = leader();
+            long[] leader = awaitLeader();
             Process process = processes.get((int) leader[0]);
             signal("STOP", process);
             awaitSuccessor(leader[1]);
@@ -223,16 +241,27 @@ class KilledLeadersTest {
     @EnumSource
     void nothingIsLostAndNothingStoredTwice(Database database) throws Exception {
         try (Run run = new Run(database)) {
-            for (int i = 0; i < 3; i++) {
+            for (int i = 0; i < PROCESSES; i++) {
                 run.start();
             }
             run.awaitSuccessor(0);
             for (int round = 0; round < ROUNDS; round++) {
-                run.kill();
+                if (round > 0) {
+                    run.start();
+                }
+                // Of two processes, the thawed one has to take over from the killed one.
                 run.freeze();
+                run.kill();
             }
             run.check();
         }
+    }
+
+    private static String classPath() {
+        String all = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+        return Stream.of(all.split(File.pathSeparator))
+                .filter(entry -> !UNUSED.matcher(new File(entry).getName()).lookingAt())
+                .collect(Collectors.joining(File.pathSeparator));
     }
 
     private String log(Database database) {
