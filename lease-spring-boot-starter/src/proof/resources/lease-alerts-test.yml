@@ -44,8 +44,6 @@ tests:
         eval_time: 15m
         exp_samples: &nobody
           - { labels: '{alertname="LeaseHasNoLeader",name="orders"}', value: 1 }
-      - { expr: *firing, eval_time: 23h, exp_samples: *nobody }
-      - { expr: *firing, eval_time: 25h }
 
   - name: The only instance led for half a minute
     interval: 10s

@@ -28,7 +28,11 @@ class PrometheusTest {
     @Test
     void eachAlertFiresWhenItShouldAndNoOtherDoes() throws Exception {
         Process tests = new ProcessBuilder(
-                        PROMTOOL.toString(), "test", "rules", "src/proof/resources/lease-alerts-test.yml")
+                        PROMTOOL.toString(),
+                        "test",
+                        "rules",
+                        "src/proof/resources/lease-alerts-test.yml",
+                        "src/proof/resources/lease-alerts-day-test.yml")
                 .redirectErrorStream(true)
                 .start();
         String output = new String(tests.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
