@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -171,7 +172,11 @@ class DirectoriesTest {
     private static void openAll(Path files) throws IOException {
         try (Stream<Path> all = Files.list(files)) {
             for (Path file : (Iterable<Path>) all::iterator) {
-                mode(file, "rw-r--r--");
+                try {
+                    mode(file, "rw-r--r--");
+                } catch (NoSuchFileException e) {
+                    // The other process leads already, and has removed the file.
+                }
             }
         }
     }

@@ -8,13 +8,13 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 
 /** A file system that shows a directory, and fails when it is told to: one host's view of shared storage. */
 final class FaultyMount implements AutoCloseable {
     private static final String PYTHON = "/usr/bin/python3";
     private static final String SCRIPT = "faultfs.py";
     private static final String PROBE = ".mounted";
+    private static final String HANGING = "mode.hanging";
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Path mount;
@@ -38,10 +38,7 @@ final class FaultyMount implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("faultfs.out").toFile())
                 .start();
-        Awaitility.await("the file system is mounted")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(20))
-                .until(() -> Files.exists(mount.resolve(PROBE)));
+        Torture.await("the file system is mounted").until(() -> Files.exists(mount.resolve(PROBE)));
     }
 
     static void require() throws IOException, InterruptedException {
@@ -58,9 +55,15 @@ final class FaultyMount implements AutoCloseable {
 
     /** Fails in one way, which is one of the script's, until it is told otherwise. */
     void fail(String mode) throws IOException {
+        Files.deleteIfExists(control.resolveSibling(HANGING));
         Path next = control.resolveSibling("mode.next");
         Files.writeString(next, mode);
         Files.move(next, control, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Whether a call has hung since the mode was set. */
+    boolean hangs() {
+        return Files.exists(control.resolveSibling(HANGING));
     }
 
     void mend() throws IOException {

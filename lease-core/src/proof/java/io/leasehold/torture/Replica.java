@@ -7,13 +7,15 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** One start of {@link ReplicaProgram}. Used by one thread. */
 final class Replica {
-    private static final long END_S = 30;
+    private static final long END_S = Torture.TIMEOUT.toSeconds();
 
     private final String name;
     private final Host host;
@@ -22,6 +24,7 @@ final class Replica {
     private final HistoryTail tail;
     private final Process process;
     private final long startedNs = System.nanoTime();
+    private int commands;
     private boolean paused;
     private boolean killed;
 
@@ -71,6 +74,30 @@ final class Replica {
         return lines().stream().anyMatch(line -> line.event() == event && line.fromNs() - sinceNs > 0);
     }
 
+    Stream<HistoryLine> all(HistoryEvent event) throws IOException {
+        return lines().stream().filter(line -> line.event() == event);
+    }
+
+    /** The epoch of the newest term that it has held. */
+    long lastEpoch() throws IOException {
+        return all(HistoryEvent.HELD).mapToLong(HistoryLine::epoch).max().orElseThrow();
+    }
+
+    boolean isOver(long epoch) throws IOException {
+        return all(HistoryEvent.OVER).anyMatch(line -> line.epoch() >= epoch);
+    }
+
+    void awaitOver(long epoch) {
+        Torture.await("epoch " + epoch + " of " + name + " is over").until(() -> isOver(epoch));
+    }
+
+    /** Whether a commit has begun and not returned. */
+    boolean isCommitting() throws IOException {
+        return all(HistoryEvent.COMMITTING).count()
+                > all(HistoryEvent.ACKNOWLEDGED).count()
+                        + all(HistoryEvent.REFUSED).count();
+    }
+
     /** Everything that it wrote down; for a process that has ended. */
     ProcessHistory history() throws IOException {
         return Files.exists(history) ? ProcessHistory.read(name, history) : new ProcessHistory(name, List.of());
@@ -95,6 +122,23 @@ final class Replica {
         OutputStream in = process.getOutputStream();
         in.write((command + "\n").getBytes(StandardCharsets.UTF_8));
         in.flush();
+        commands++;
+    }
+
+    /** Sends a command, and waits until it has been carried out. */
+    void carryOut(String command) throws IOException {
+        tell(command);
+        Torture.await(name + " carries out " + command)
+                .until(() -> all(HistoryEvent.DONE).count() == commands);
+    }
+
+    /** Steps down, and claims nothing until {@link #contend()}. */
+    void rest() throws IOException {
+        carryOut(ReplicaProgram.REST + " " + Duration.ofDays(1));
+    }
+
+    void contend() throws IOException {
+        carryOut(ReplicaProgram.REST + " " + Duration.ZERO);
     }
 
     /** Lets it close its lease and end by itself. */
