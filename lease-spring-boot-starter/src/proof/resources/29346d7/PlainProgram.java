@@ -49,6 +49,8 @@ class PlainProgram {
     }
 
     static void files(Path directory) {
+        assertThatThrownBy(() -> FileLeaseStore.open(directory.resolve("missing"), "orders", new FileStoreOptions(false, false)))
+                .isInstanceOf(UnsuitableStoreException.class);
         handOver(
                 FileLeaseStore.open(directory.resolve("lease"), "orders", FileStoreOptions.DEFAULTS),
                 FileStateStore.open(directory.resolve("state"), "orders", new FileStoreOptions(true, true)));
@@ -63,6 +65,8 @@ class PlainProgram {
         var options = new JdbcStoreOptions("lease", JdbcStoreOptions.DEFAULTS.stateTable(), TIMEOUT, false);
         try (JdbcLeaseStore leases = JdbcLeaseStore.open(database, "orders", options)) {
             leases.check();
+            var missing = new JdbcStoreOptions("lease", "missing", TIMEOUT, false);
+            assertThatThrownBy(JdbcStateStore.open(database, "orders", missing)::check).isInstanceOf(UnsuitableStoreException.class);
             handOver(leases, JdbcStateStore.open(database, "orders", options));
         } finally {
             database.shutdown();

@@ -1,6 +1,7 @@
 package io.leasehold.file;
 
 import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.UnsuitableStoreException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import org.slf4j.LoggerFactory;
  * Finds out at the start what only a person can mend. What may pass by itself, such as a storage that does not answer, is
  * not refused: the election waits for it.
  */
+@SuppressWarnings("deprecation")
 final class DirectoryCheck {
     private final Path path;
     private final FileOperations files;
@@ -143,6 +145,6 @@ final class DirectoryCheck {
     }
 
     private LeaseConfigurationException unsuitable(String problem, String action, @Nullable Throwable cause) {
-        return new LeaseConfigurationException(path + " " + problem + ".", action, cause);
+        return new UnsuitableStoreException(path + " " + problem + ".", action, cause);
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.UnsuitableStoreException;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLTransientConnectionException;
@@ -8,6 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What a database's refusal means, by its SQL state and, where that says too little, by the vendor's code. */
+@SuppressWarnings("deprecation")
 enum SqlFailure {
     /** The row is there already. */
     DUPLICATE,
@@ -72,7 +74,7 @@ enum SqlFailure {
         String advice = kind.advice(table);
         boolean needsAPerson = kind == NO_TABLE || kind == OTHER_COLUMNS || kind == DENIED;
         if (needsAPerson && advice != null) {
-            throw new LeaseConfigurationException(
+            throw new UnsuitableStoreException(
                     "The table cannot be used for " + what + ": " + failure.getMessage() + ".", advice, failure);
         }
     }

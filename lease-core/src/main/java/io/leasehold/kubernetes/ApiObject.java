@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.client.dsl.Resource;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.UnsuitableStoreException;
 import java.net.HttpURLConnection;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -21,6 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One object of the API server, by its name. Each method is one request. Safe for use by several threads. */
+@SuppressWarnings("deprecation")
 final class ApiObject<T extends HasMetadata> {
     private static final Logger LOG = LoggerFactory.getLogger(ApiObject.class);
     private static final int LONGEST_REASON = 500;
@@ -127,7 +129,7 @@ final class ApiObject<T extends HasMetadata> {
             }
             if (answer != null && answer.getEvaluationError() == null && Boolean.FALSE.equals(answer.getAllowed())) {
                 String reason = answer.getReason() == null ? "" : " " + answer.getReason();
-                throw new LeaseConfigurationException(describe(verb) + " is not allowed." + reason, advice(verb), null);
+                throw new UnsuitableStoreException(describe(verb) + " is not allowed." + reason, advice(verb), null);
             }
         }
     }

@@ -1,6 +1,6 @@
 package io.leasehold.redis;
 
-import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.UnsuitableStoreException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
@@ -8,6 +8,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** It is not known what the server did. The message says what was found and what to do. */
+@SuppressWarnings("deprecation")
 final class RedisFailure extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -46,7 +47,7 @@ final class RedisFailure extends Exception {
     /** Tells failures apart that only a person can mend. */
     void requireSuitable(String what) {
         if (refusal != null && refusal.needsAPerson()) {
-            throw new LeaseConfigurationException(what + " cannot be used: " + found + ".", refusal.advice(), this);
+            throw new UnsuitableStoreException(what + " cannot be used: " + found + ".", refusal.advice(), this);
         }
     }
 }

@@ -54,7 +54,7 @@ class LeaseMetadataTest {
     void everyDurationIsOne() {
         assertThat(properties)
                 .filteredOn(property -> name(property).matches(".*(ttl|interval|timeout|delay|skew)"))
-                .hasSize(5)
+                .hasSize(6)
                 .allSatisfy(property -> assertThat(property).containsEntry("type", "java.time.Duration"));
     }
 
