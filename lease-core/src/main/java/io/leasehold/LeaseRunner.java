@@ -152,7 +152,8 @@ final class LeaseRunner {
             endStep(nextInNs);
         }
         beginDueStep();
-        if (isFinished() || !listeners.areIdle()) {
+        // On a standby, the timer starts the crash checks of the leader that this step has found.
+        if (election.lease() == null || !listeners.areIdle()) {
             tickSoon();
         }
     }

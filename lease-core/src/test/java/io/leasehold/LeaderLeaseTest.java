@@ -10,6 +10,7 @@ import io.leasehold.file.LogCapture;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.LeaderState;
 import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStore.CrashDetector;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,6 +78,33 @@ class LeaderLeaseTest {
             assertThat(calls).containsExactly("a acquired 1", "a surrendered 1 CLOSED", "b acquired 2");
         }
         assertThat(calls).endsWith("b surrendered 2 CLOSED");
+    }
+
+    /** No notification wakes this standby, and its next read is ten minutes away. */
+    @Test
+    void aNewStandbyChecksForACrashWithoutWaitingForItsNextRead() {
+        LeaseStore memory = MemoryStores.lease();
+        HookedLeaseStore unwatched = new HookedLeaseStore(memory);
+        AtomicBoolean asked = new AtomicBoolean();
+        try (LeaderLease leader = inMemory("a", memory, LONG);
+                LeaderLease standby = inMemory("b", unwatched, LONG);
+                Gate gate = new Gate()) {
+            leader.addCrashDetector(new Detector("a", new AtomicBoolean()));
+            standby.addCrashDetector(new Detector("b", asked));
+            unwatched.beforeWatch = gate::pass;
+            leader.start();
+            await().until(leader::isHeld);
+            standby.start();
+            await().atMost(Duration.ofSeconds(30)).untilTrue(asked);
+        }
+    }
+
+    private record Detector(String process, AtomicBoolean asked) implements CrashDetector {
+        @Override
+        public boolean hasEnded(String other, boolean overdue) {
+            asked.set(true);
+            return false;
+        }
     }
 
     @Test
