@@ -25,6 +25,9 @@ class UnsettledTest {
         Map<String, String> before = unsettled.repeat(Map.of(), all -> {
             changing.start();
             await().until(() -> adds == unsettled.repeat(Map.of(), later -> later.containsKey("turn")));
+            await().until(
+                            changing::getState,
+                            state -> state == Thread.State.TIMED_WAITING || state == Thread.State.TERMINATED);
             assertThat(changing.isAlive()).isTrue();
             return all;
         });

@@ -1,6 +1,6 @@
 package io.leasehold.spring;
 
-import io.leasehold.ReservedPorts;
+import io.leasehold.faults.Ports;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -19,8 +19,8 @@ import org.springframework.util.FileSystemUtils;
 
 /** A Kafka node in this process, which is broker and controller in one and keeps its port and its files over a stop. */
 final class KafkaNode {
-    private final int port = ReservedPorts.next();
-    private final int controllerPort = ReservedPorts.next();
+    private final int port = Ports.reserve();
+    private final int controllerPort = Ports.reserve();
     private @Nullable Path directory;
     private @Nullable KafkaRaftServer server;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
-import io.leasehold.ReservedPorts;
+import io.leasehold.faults.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,9 +22,9 @@ final class RabbitNode {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String LOOPBACK = InetAddress.getLoopbackAddress().getHostAddress();
 
-    private final int port = ReservedPorts.next();
-    private final int distributionPort = ReservedPorts.next();
-    private final int mapperPort = ReservedPorts.next();
+    private final int port = Ports.reserve();
+    private final int distributionPort = Ports.reserve();
+    private final int mapperPort = Ports.reserve();
     private final Thread atExit = new Thread(this::end);
     private @Nullable Path directory;
     private @Nullable Process mapper;

@@ -3,7 +3,7 @@ package io.leasehold.sample;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.ReservedPorts;
+import io.leasehold.faults.Ports;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,7 +33,7 @@ class AotIT {
                         System.getProperty("sample.jar"),
                         "replica",
                         "--server.port=0",
-                        "--sample.broker-port=" + ReservedPorts.next(),
+                        "--sample.broker-port=" + Ports.reserve(),
                         "--spring.datasource.url=jdbc:h2:mem:sample;MODE=PostgreSQL",
                         "--lease.ttl=1h",
                         "--lease.renew-interval=10s",

@@ -8,7 +8,7 @@ import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.mockwebserver.Context;
 import io.fabric8.mockwebserver.MockWebServer;
 import io.leasehold.Requirements;
-import io.leasehold.ReservedPorts;
+import io.leasehold.faults.Ports;
 import io.leasehold.kubernetes.UnhinderedDispatcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -101,7 +101,7 @@ class StoreProfilesIT {
                 "replica",
                 "--spring.profiles.include=" + profile,
                 "--server.port=0",
-                "--sample.broker-port=" + ReservedPorts.next(),
+                "--sample.broker-port=" + Ports.reserve(),
                 "--spring.datasource.url=jdbc:h2:tcp://127.0.0.1:" + database.getPort() + "/mem:" + profile
                         + ";DB_CLOSE_DELAY=-1;MODE=PostgreSQL"));
         command.addAll(List.of(options));
@@ -142,7 +142,7 @@ class StoreProfilesIT {
     @Test
     void aLeaseInRedis() throws Exception {
         Requirements.require(Files.isExecutable(REDIS), "there is no " + REDIS + " (package redis-server)");
-        int port = ReservedPorts.next();
+        int port = Ports.reserve();
         Process unused = start(
                 directory.resolve("redis"),
                 Map.of(),

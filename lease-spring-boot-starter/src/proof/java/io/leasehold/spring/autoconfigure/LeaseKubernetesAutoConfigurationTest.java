@@ -15,7 +15,7 @@ import io.fabric8.mockwebserver.http.Dispatcher;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.fabric8.mockwebserver.http.RecordedRequest;
 import io.leasehold.LeaderLease;
-import io.leasehold.ReservedPorts;
+import io.leasehold.faults.Ports;
 import io.leasehold.kubernetes.UnhinderedDispatcher;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
@@ -48,7 +48,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 class LeaseKubernetesAutoConfigurationTest {
-    private static final String NO_SERVER = "http://127.0.0.1:" + ReservedPorts.next();
+    private static final String NO_SERVER = "http://127.0.0.1:" + Ports.reserve();
 
     /** Held here, or its level would be forgotten with it: it tells of every request. */
     private static final Logger REQUEST_LOG = Logger.getLogger(MockWebServer.class.getName());
@@ -270,7 +270,7 @@ class LeaseKubernetesAutoConfigurationTest {
 
     @Test
     void anApplicationThatStartsBeforeTheServerLeadsOnceItIsThere() throws IOException {
-        int port = ReservedPorts.next();
+        int port = Ports.reserve();
         KubernetesMockServer late = newServer(new KubernetesCrudDispatcher());
         runner.withBean(KubernetesClient.class, () -> newClient("http://localhost:" + port))
                 .run(context -> {

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus.Phase;
-import io.leasehold.ReservedPorts;
+import io.leasehold.faults.Ports;
 import io.leasehold.redis.RedisServer;
 import io.leasehold.spring.RedisProperties;
 import io.leasehold.spring.StarterAutoConfigurations;
@@ -280,7 +280,7 @@ class LeaseRedisStoreTest {
         refused(runner().withPropertyValues("lease.redis.key-prefix={x}"), "lease.redis.key-prefix", "braces");
         refused(
                 runner().withPropertyValues("spring.data.redis.masterreplica.nodes=127.0.0.1:" + SERVER.port()
-                        + ",127.0.0.1:" + ReservedPorts.next()),
+                        + ",127.0.0.1:" + Ports.reserve()),
                 "which node is the master");
     }
 }

@@ -2,7 +2,7 @@ package io.leasehold.spring.metrics;
 
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.ReservedPorts;
+import io.leasehold.faults.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -32,7 +32,7 @@ final class PrometheusServer implements AutoCloseable {
 
     /** Returns when it answers. */
     PrometheusServer(Path directory, int... targets) throws IOException {
-        address = HOST + ":" + ReservedPorts.next();
+        address = HOST + ":" + Ports.reserve();
         Path configuration = directory.resolve("prometheus.yml");
         Files.writeString(configuration, """
                 global: { scrape_interval: 2s, evaluation_interval: 5s }
