@@ -95,7 +95,7 @@ class LeaderLeaseTest {
             leader.start();
             await().until(leader::isHeld);
             standby.start();
-            await().atMost(Duration.ofSeconds(30)).untilTrue(asked);
+            await().untilTrue(asked);
         }
     }
 

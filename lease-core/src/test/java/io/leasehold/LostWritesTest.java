@@ -73,6 +73,15 @@ class LostWritesTest {
     }
 
     @Test
+    void aStateThatIsDeletedWhileANewLeaderOpensItDoesNotBeginEmpty() {
+        standby.store.afterWrite = records::deleteState;
+        handOver(leader, standby);
+        standby.pass(TTL.multipliedBy(3));
+        assertThat(standby.calls).isEmpty();
+        assertThat(standby.status().stateFailure()).contains("was lost");
+    }
+
+    @Test
     void aLeaseThatWasLostTogetherWithItsStateBeginsAnew() {
         assertThat(records.deleteLease() && records.deleteState()).isTrue();
         standby.pass(TTL);

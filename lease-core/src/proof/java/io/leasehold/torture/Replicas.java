@@ -138,6 +138,10 @@ final class Replicas implements AutoCloseable {
                 replica.resume();
             }
         }
+        // The leader ends last. Otherwise a standby might or might not take over during the shutdown.
+        for (Replica standby : leader().map(this::others).orElse(List.of())) {
+            standby.finish();
+        }
         for (Replica replica : alive()) {
             replica.finish();
         }

@@ -4,7 +4,6 @@ import static io.leasehold.store.LeaseRecords.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Requirements;
-import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.WriteOutcome;
 import java.io.IOException;
@@ -64,7 +63,7 @@ class OtherUserTest {
         StoreProcess.Result result = asOther(lease, false);
         assertThat(result.status()).isNotZero();
         assertThat(result.output())
-                .contains(LeaseConfigurationException.class.getName())
+                .contains("io.leasehold.store.UnsuitableStoreException")
                 .contains(lease + " cannot be used by user")
                 .contains(denied + " denies access")
                 .contains("option group-access");

@@ -12,7 +12,7 @@ import org.springframework.boot.sql.init.DatabaseInitializationMode;
  * @param table Table of the leases, after a schema and a dot where one is needed.
  * @param stateTable Table of the states, after a schema and a dot where one is needed.
  * @param notices Whether to announce a released lease with NOTIFY. Only used with PostgreSQL.
- * @param initializeSchema When to create missing tables at startup.
+ * @param initializeSchema When to create or migrate the tables at startup.
  */
 @ConfigurationProperties("lease.jdbc")
 record LeaseJdbcProperties(

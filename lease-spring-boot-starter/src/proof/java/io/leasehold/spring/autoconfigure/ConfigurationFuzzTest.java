@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -208,7 +207,8 @@ class ConfigurationFuzzTest {
                 pairs.add(new Pair(PROPERTIES.get(i), values.get((i * VALUES_PER_PROPERTY + round) % values.size())));
             }
         }
-        pairs.sort(Comparator.comparing(Pair::namesTheRoot));
+        // These could create files outside the temporary directory.
+        pairs.removeIf(Pair::namesTheRoot);
         return pairs;
     }
 

@@ -172,7 +172,7 @@ class JdbcBackEndTest {
                         context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
                 .withPropertyValues("spring.datasource.url=" + database)
                 .run(context -> assertThat(context.getStartupFailure())
-                        .hasStackTraceContaining(LeaseConfigurationException.class.getName()));
+                        .hasStackTraceContaining("io.leasehold.store.UnsuitableStoreException"));
     }
 
     @Test
