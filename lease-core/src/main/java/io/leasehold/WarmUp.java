@@ -22,7 +22,10 @@ final class WarmUp implements LeaseListener {
             lead(store, states);
             lead(store, states);
             Json.readLease(Json.write(Objects.requireNonNull(store.read().record())));
-            Json.readState(Json.write(new StateRecord("-", "-", 1, 0, Map.of("-", "-"))));
+            // Jackson inspects each map class on first use.
+            Json.readState(Json.write(new StateRecord("-", "-", 1, 0, states.snapshot())));
+            Json.readSegment(Json.write(new Json.Segment("-", "-", 1, 0, false, Map.of())), 1);
+            Json.readEntries(Json.writeEntries(states.snapshot()));
         } catch (LeaseStoreException | Json.UnreadableException | RuntimeException e) {
             LoggerFactory.getLogger(WarmUp.class).debug("The warm-up failed", e);
         }
