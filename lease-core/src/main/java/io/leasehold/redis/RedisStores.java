@@ -77,10 +77,15 @@ public final class RedisStores implements AutoCloseable {
         this.resources = resources;
         this.client = RedisClient.create(resources);
         this.client.setOptions(clientOptions);
-        this.notices = new RedisNotices(() -> client.connectPubSubAsync(StringCodec.UTF8, this.uri), options.timeout());
+        RedisActivations activations = new RedisActivations();
+        this.client.addListener(activations);
+        this.notices = new RedisNotices(
+                () -> activations.whenActive(client.connectPubSubAsync(StringCodec.UTF8, this.uri)), options.timeout());
         // A server that is gone is not noticed by a connection that only waits for notices.
         this.link = new RedisLink<>(
-                () -> client.connectAsync(ByteArrayCodec.INSTANCE, this.uri), options.timeout(), notices::drop);
+                () -> activations.whenActive(client.connectAsync(ByteArrayCodec.INSTANCE, this.uri)),
+                options.timeout(),
+                notices::drop);
     }
 
     /**
