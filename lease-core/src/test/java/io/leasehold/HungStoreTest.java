@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.state.StateHead;
-import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseSnapshot;
@@ -20,7 +18,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -171,7 +168,7 @@ class HungStoreTest {
 
     @Test
     void aCommitThatHangsDoesNotKeepTheTerm() throws Exception {
-        HangingState states = new HangingState();
+        HookedStateStore states = new HookedStateStore(MemoryStores.state());
         try (LeaderLease lease = contender(Duration.ofMillis(500), states);
                 Gate gate = new Gate()) {
             lease.start();
@@ -208,38 +205,5 @@ class HungStoreTest {
             return Objects.requireNonNull(e.getCause());
         }
         throw new AssertionError("The commit succeeded");
-    }
-
-    /** A state whose commits hang when a test says so. */
-    private static final class HangingState implements StateStore {
-        private final StateStore states = MemoryStores.state();
-        volatile Runnable beforeWrite = () -> {};
-
-        @Override
-        public StateHead head() {
-            return states.head();
-        }
-
-        @Override
-        public StateSession open(long epoch, String holder, String leaseId) {
-            StateSession session = states.open(epoch, holder, leaseId);
-            return new PassedSession(session) {
-                @Override
-                public void write(UnaryOperator<Map<String, String>> change) {
-                    beforeWrite.run();
-                    super.write(change);
-                }
-            };
-        }
-
-        @Override
-        public Map<String, String> snapshot() {
-            return states.snapshot();
-        }
-
-        @Override
-        public String location() {
-            return states.location();
-        }
     }
 }

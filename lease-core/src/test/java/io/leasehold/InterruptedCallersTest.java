@@ -26,17 +26,20 @@ class InterruptedCallersTest {
     Path directory;
 
     private final CallRecorder recorder = new CallRecorder();
+    private HookedStateStore states;
     private LeaderLease lease;
 
     @BeforeEach
     void begin() {
+        states = new HookedStateStore(
+                FileStores.state(directory.resolve("state"), "orders", FileStores.Options.DEFAULTS));
         lease = new LeaderLease(
                 LeaseSettings.builder("orders")
                         .ttl(TTL)
                         .renewInterval(Duration.ofMillis(200))
                         .build(),
                 FileStores.lease(directory, "orders", FileStores.Options.DEFAULTS),
-                FileStores.state(directory.resolve("state"), "orders", FileStores.Options.DEFAULTS));
+                states);
         lease.addListener(recorder);
     }
 
@@ -79,9 +82,13 @@ class InterruptedCallersTest {
     @Test
     void anInterruptedCommitIsUnknownAndTheNextOneSettlesItInTheSameTerm() {
         lead();
-        interrupted(() -> assertThatThrownBy(() -> lease.state().commit("orders", "1"))
-                .isInstanceOf(StateStoreException.class)
-                .hasMessageContaining("the outcome is unknown"));
+        // A commit that has finished before its caller waits would not notice the interrupt.
+        try (Gate gate = new Gate()) {
+            states.beforeWrite = gate::pass;
+            interrupted(() -> assertThatThrownBy(() -> lease.state().commit("orders", "1"))
+                    .isInstanceOf(StateStoreException.class)
+                    .hasMessageContaining("the outcome is unknown"));
+        }
         lease.state().commit("invoices", "2");
         assertThat(lease.state().get("invoices")).contains("2");
         assertThat(lease.requireEpoch()).isEqualTo(1);
