@@ -110,6 +110,17 @@ public class ListenerContainer {
         return lifecycle.isRunning();
     }
 
+    /**
+     * Why the container no longer consumes, although the application didn't stop it. The leader polls this method. After a
+     * failure it stops the container if that still runs, and starts it again. After repeated failures it steps down.
+     *
+     * @return the cause, without message contents; null if the container works, recovers by itself, was stopped on purpose, or
+     *     was started again since the failure
+     */
+    protected @Nullable String failure() {
+        return null;
+    }
+
     /** Starts the container. After an exception it is stopped and started again. */
     protected void start() {
         lifecycle.start();
