@@ -5,6 +5,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +48,11 @@ final class FollowedContainer {
 
     boolean isRunning() {
         return container.isRunning();
+    }
+
+    @Nullable
+    String failure() {
+        return container.failure();
     }
 
     int inFlight() {

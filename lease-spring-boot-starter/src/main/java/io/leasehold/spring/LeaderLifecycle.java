@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.Lifecycle;
@@ -48,7 +49,9 @@ public final class LeaderLifecycle
     private final List<String> named;
     private final LeaseListeners followers;
     private final ApplicationContext context;
+    private final LeadershipEvents events;
     private final Duration phaseTimeout;
+    private volatile ListenerStopPolicy onListenerStop = ListenerStopPolicy.WARN;
     private volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
     private boolean ending;
     private volatile @Nullable Lease surrendered;
@@ -76,6 +79,7 @@ public final class LeaderLifecycle
         this.named = List.copyOf(named);
         this.followers = new LeaseListeners(lease, startAttempts, WORKERS);
         this.context = context;
+        this.events = new LeadershipEvents(context);
         this.phaseTimeout = phaseTimeout;
         lease.addListener(this);
     }
@@ -86,8 +90,8 @@ public final class LeaderLifecycle
      *
      * @param context the context
      * @param leaderOnly knows the annotated methods
-     * @param leases the leases; not asked for before all singletons exist
-     * @param sources the listener containers; likewise
+     * @param leases the leases; not asked for before all singletons exist, unless a listener bean is lazy
+     * @param sources the listener containers; not asked for before all singletons exist
      * @return runs before everything else in the context
      */
     public static SmartLifecycle holdingBack(
@@ -95,6 +99,7 @@ public final class LeaderLifecycle
             LeaderOnlyPostProcessor leaderOnly,
             ObjectProvider<LeaderLifecycle> leases,
             ObjectProvider<ListenerSource> sources) {
+        new LazyListeners((ConfigurableListableBeanFactory) context.getAutowireCapableBeanFactory(), leases).create();
         return new LeaseFollowers(context, leaderOnly, leases, sources);
     }
 
@@ -114,6 +119,15 @@ public final class LeaderLifecycle
      */
     public ListenersStatus listeners() {
         return followers.status();
+    }
+
+    /**
+     * Sets what the leader does when the application stops a container. Applies from the next term on.
+     *
+     * @param policy {@link ListenerStopPolicy#WARN} by default
+     */
+    public void setOnListenerStop(ListenerStopPolicy policy) {
+        onListenerStop = policy;
     }
 
     String name() {
@@ -234,8 +248,8 @@ public final class LeaderLifecycle
         surrendered = null;
         followers.beginTerm(begun);
         withOwnClassLoader(() -> {
-            publish(new LeadershipAcquired(begun.name(), begun.holder(), begun.epoch()));
-            followers.startAll(begun);
+            events.publish(new LeadershipAcquired(begun.name(), begun.holder(), begun.epoch()));
+            followers.startAll(begun, onListenerStop);
         });
     }
 
@@ -244,8 +258,16 @@ public final class LeaderLifecycle
         followers.beginStop();
         surrendered = term;
         Duration held = Duration.ofNanos(System.nanoTime() - acquiredNs);
-        withOwnClassLoader(() -> publish(new LeadershipLost(term.name(), term.epoch(), reason, held)));
-        followers.awaitStopped();
+        withOwnClassLoader(() -> {
+            List<Throwable> failures = events.publish(new LeadershipLost(term.name(), term.epoch(), reason, held));
+            followers.awaitStopped();
+            if (!failures.isEmpty()) {
+                IllegalStateException unconfirmed = new IllegalStateException(
+                        "A listener of LeadershipLost failed, so the lease expires instead of being released");
+                failures.forEach(unconfirmed::addSuppressed);
+                throw unconfirmed;
+            }
+        });
     }
 
     /**
@@ -318,14 +340,6 @@ public final class LeaderLifecycle
                     name(),
                     drain,
                     phaseTimeout);
-        }
-    }
-
-    private void publish(Object event) {
-        try {
-            context.publishEvent(event);
-        } catch (RuntimeException e) {
-            LOG.error("Lease {}: a listener of {} failed", name(), event, e);
         }
     }
 }

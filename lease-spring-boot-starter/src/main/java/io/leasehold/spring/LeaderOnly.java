@@ -12,10 +12,13 @@ import java.lang.annotation.Target;
  * <ul>
  *   <li>On a listener method, such as one with {@code @JmsListener}, {@code @KafkaListener}, {@code @RabbitListener}, {@code
  *       @PulsarListener} or {@code @SqsListener}: the listener's container runs on the leader only. The listener needs an id.
+ *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a function of
+ *       Spring Cloud Stream: the source of its messages runs on the leader only. If it can't be found, the start fails.
  *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a standby, and
- *       once the leader has begun to step down.
- *   <li>On a class: both, for its listener methods, its {@code @Scheduled} methods and its own listener annotation. Its other
- *       methods are not affected.
+ *       once the leader has begun to step down. A call within a leader's message or within another annotated method is never
+ *       skipped: without the lease, it throws {@link io.leasehold.NotHolderException}.
+ *   <li>On a class: the same for its methods that receive messages, its {@code @Scheduled} methods and its own listener
+ *       annotation. Its other methods are not affected.
  * </ul>
  *
  * <p>Guaranteed: the lease is not released before messages and calls that have begun are finished. Not guaranteed: that they

@@ -77,6 +77,7 @@ final class LeaseFollowers
     /** Holds back what exists already: some of it may start in the first phase too. */
     @Override
     public void afterSingletonsInstantiated() {
+        leaderOnly.findSources(false);
         find(false);
         leases().forEach(lease -> lease.followers().holdBack());
     }
@@ -138,6 +139,7 @@ final class LeaseFollowers
      */
     @Override
     public synchronized void start() {
+        leaderOnly.findSources(true);
         Set<String> everywhere = find(true);
         List<LeaderLifecycle> leases = leases();
         leases.forEach(lease -> lease.followers().holdBack());

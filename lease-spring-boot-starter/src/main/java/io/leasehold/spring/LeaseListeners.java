@@ -43,6 +43,7 @@ final class LeaseListeners {
     private volatile @Nullable Lease admitting;
 
     private volatile Consumer<Lease> onWork = begun -> {};
+    private volatile @Nullable ContainerSupervisor supervisor;
 
     /**
      * @param startAttempts how often a container is tried to be started in one term
@@ -117,18 +118,26 @@ final class LeaseListeners {
         }
     }
 
-    /** The same on another thread: a container that is asked may not answer. */
+    /** The same on another thread, because a container may not answer. On the leader, it also supervises the containers. */
     void holdBackSoon() {
         if (!containers.isEmpty() && holdingBack.compareAndSet(false, true)) {
             workers.execute(() -> {
                 try {
                     holdBack();
+                    supervise();
                 } catch (RuntimeException e) {
-                    LOG.warn("Lease {}: can't hold back a listener container; retrying", name(), e);
+                    LOG.warn("Lease {}: can't hold back or check a listener container; retrying", name(), e);
                 } finally {
                     holdingBack.set(false);
                 }
             });
+        }
+    }
+
+    private void supervise() {
+        ContainerSupervisor current = supervisor;
+        if (current != null) {
+            current.poll(containers.values(), System.nanoTime());
         }
     }
 
@@ -150,20 +159,31 @@ final class LeaseListeners {
 
     /** Begins a call of an annotated method, if one may be made now. Only then {@link #endCall()} must follow. */
     boolean beginCall() {
+        boolean begun = beginCall(current -> !current.isSurrendering());
+        if (!begun) {
+            skipped.increment();
+        }
+        return begun;
+    }
+
+    /** The same for a call that is part of a message or of another call. It is also admitted while the term drains. */
+    boolean beginRequiredCall() {
+        return beginCall(Lease::isHeld);
+    }
+
+    private boolean beginCall(Predicate<Lease> admits) {
         // Counted before the look: a surrender that begins after it waits for this call.
         calls.begin();
         boolean begun = false;
         try {
             Lease current = admitting;
-            boolean isPartOfWork = current != null && current.equals(termAtWork()) && current.isHeld();
-            if (current != null && (isPartOfWork || !current.isSurrendering())) {
+            if (current != null && admits.test(current)) {
                 beginWork(current);
                 begun = true;
             }
         } finally {
             if (!begun) {
                 calls.end();
-                skipped.increment();
             }
         }
         return begun;
@@ -238,21 +258,27 @@ final class LeaseListeners {
      *
      * @throws IllegalStateException when one could not be started: the term is to surrender, which stops all
      */
-    void startAll(Lease begun) {
+    void startAll(Lease begun, ListenerStopPolicy onStop) {
         ListenersStart start = new ListenersStart(
                 begun,
                 lease.settings(),
                 () -> begun.equals(term) && begun.isHeld(),
                 startAttempts,
                 progress::startFailed);
-        if (start.start(containers.values())) {
+        List<FollowedContainer> all = List.copyOf(containers.values());
+        if (start.start(all)) {
             progress.enterWell(Stage.STARTED);
+            ContainerSupervisor next =
+                    new ContainerSupervisor(begun, lease.settings(), startAttempts, onStop, progress, lease::stepDown);
+            next.expectRunning(all);
+            supervisor = next;
         }
     }
 
     /** Tells all containers to stop. */
     synchronized void beginStop() {
         term = null;
+        supervisor = null;
         progress.enter(Stage.STOPPING);
         containers.values().forEach(FollowedContainer::stop);
     }

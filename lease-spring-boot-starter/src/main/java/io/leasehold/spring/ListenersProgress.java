@@ -29,6 +29,13 @@ final class ListenersProgress {
         enter(next);
     }
 
+    /** All containers that had failed in this term work again. */
+    synchronized void recovered() {
+        if (stage == Stage.STARTED) {
+            startFailure = null;
+        }
+    }
+
     void startFailed(String failure) {
         startFailures.increment();
         startFailure = failure;

@@ -41,10 +41,14 @@ final class ListenersStart {
         this.attempts = attempts;
         this.longest = settings.ttl();
         this.onFailure = onFailure;
+        this.pauses = backOff(settings);
+    }
+
+    static BackOffExecution backOff(LeaseSettings settings) {
         ExponentialBackOff backOff =
                 new ExponentialBackOff(settings.retryDelay().toMillis(), 2);
-        backOff.setMaxInterval(longest.toMillis());
-        this.pauses = backOff.start();
+        backOff.setMaxInterval(settings.ttl().toMillis());
+        return backOff.start();
     }
 
     /**
@@ -113,7 +117,7 @@ final class ListenersStart {
         return term.isSurrendering();
     }
 
-    private static Throwable causeOf(CompletableFuture<Void> failed) {
+    static Throwable causeOf(CompletableFuture<Void> failed) {
         Throwable failure = failed.handle((done, thrown) -> thrown).join();
         Throwable cause = failure.getCause();
         return cause == null ? failure : cause;

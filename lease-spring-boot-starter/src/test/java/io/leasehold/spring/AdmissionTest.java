@@ -42,6 +42,7 @@ class AdmissionTest {
 
         listeners.beginTerm(lease.current().orElseThrow());
         assertThat(listeners.beginCall()).isTrue();
+        listeners.endCall();
     }
 
     @Test
@@ -68,7 +69,7 @@ class AdmissionTest {
 
         container.enter();
         draining.stepDown();
-        assertThat(followers.beginCall()).isTrue();
+        assertThat(followers.beginRequiredCall()).isTrue();
         followers.endCall();
         container.leave();
         assertThat(followers.beginCall()).isFalse();

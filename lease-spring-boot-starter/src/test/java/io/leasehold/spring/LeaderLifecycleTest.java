@@ -351,10 +351,12 @@ class LeaderLifecycleTest {
     }
 
     @Test
-    void aListenerStoppedByHandOnTheLeaderStaysStopped() {
+    void aListenerStoppedByHandOnTheLeaderStaysStopped(CapturedOutput output) {
         try (Replica replica = Replica.start(store, container)) {
             await().until(() -> replica.listeners().stage() == Stage.STARTED);
             container.stop();
+
+            await().untilAsserted(() -> assertThat(output).contains("listener container was stopped on the leader"));
             await().during(Duration.ofMillis(500)).until(() -> !container.isRunning());
             assertThat(replica.lease().isHeld()).isTrue();
         }
@@ -380,7 +382,7 @@ class LeaderLifecycleTest {
     }
 
     @Test
-    void anEventListenerThatThrowsBreaksNothing() {
+    void aListenerOfLeadershipAcquiredThatThrowsBreaksNothing() {
         ApplicationListener<?> broken = new BrokenListener();
         try (Replica replica = Replica.start(store, context -> context.addApplicationListener(broken), container)) {
             await().until(container::isRunning);
@@ -491,7 +493,7 @@ class LeaderLifecycleTest {
         @Override
         public void onApplicationEvent(PayloadApplicationEvent<?> event) {
             Object payload = event.getPayload();
-            if (payload instanceof LeadershipAcquired || payload instanceof LeadershipLost) {
+            if (payload instanceof LeadershipAcquired) {
                 throw new IllegalStateException("broken");
             }
         }

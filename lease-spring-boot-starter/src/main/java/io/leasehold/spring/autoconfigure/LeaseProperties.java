@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.ListenerStopPolicy;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -33,7 +34,8 @@ import org.springframework.boot.convert.DurationUnit;
  * @param maxClockSkew Largest difference between the clocks of two instances. Only used when a new process finds an expired
  *     lease. Defaults to 60s.
  * @param listeners Listener ids and bean names of the containers that run on the leader only, or "*" for all. Defaults to none.
- * @param startAttempts How often a listener that fails to start is tried before another instance gets the lease.
+ * @param startAttempts How often a listener that fails is started before another instance gets the lease.
+ * @param onListenerStop What the leader does when the application stops a listener that follows the lease.
  * @param spread Whether the instances know each other: they share several leases, and the live page shows who could take over.
  * @param weight How many partitions or shared leases this instance gets, in relation to other instances.
  * @param leases Several leases by name, instead of one. Unset properties are inherited from "lease".
@@ -56,6 +58,7 @@ record LeaseProperties(
         @DurationUnit(ChronoUnit.NANOS) @Nullable Duration maxClockSkew,
         @DefaultValue List<String> listeners,
         @DefaultValue("5") int startAttempts,
+        @DefaultValue("warn") ListenerStopPolicy onListenerStop,
         @DefaultValue("false") boolean spread,
         @DefaultValue("1") int weight,
         @DefaultValue Map<String, Named> leases,
@@ -134,7 +137,8 @@ record LeaseProperties(
      * @param retryDelay Delay before a failed read or write of this lease is retried.
      * @param maxClockSkew Largest difference between the clocks of two instances, for this lease.
      * @param listeners Listener ids and bean names of the containers that run on the leader of this lease only.
-     * @param startAttempts How often a listener that fails to start is tried before another instance gets this lease.
+     * @param startAttempts How often a listener that fails is started before another instance gets this lease.
+     * @param onListenerStop What the leader does when the application stops a listener that follows this lease.
      * @param partitions Number of partitions that are spread over all instances, instead of one leader for all the work.
      * @param verifyDelay Deprecated name of retry-delay.
      * @param integrationRole Role of the Spring Integration endpoints that follow this lease. Deprecated: use listeners.
@@ -150,6 +154,7 @@ record LeaseProperties(
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration maxClockSkew,
             @Nullable List<String> listeners,
             @Nullable Integer startAttempts,
+            @Nullable ListenerStopPolicy onListenerStop,
             @Nullable Integer partitions,
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration verifyDelay,
             @Nullable String integrationRole) {}

@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Named;
 import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.store.LeaseConfigurationException;
@@ -102,6 +103,10 @@ record LeaseSpec(
                     "Set it to 1 or more.");
         }
         return attempts;
+    }
+
+    ListenerStopPolicy onListenerStop() {
+        return Objects.requireNonNull(said(Named::onListenerStop, properties.onListenerStop()));
     }
 
     int partitions() {

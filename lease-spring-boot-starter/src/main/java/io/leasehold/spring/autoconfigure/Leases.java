@@ -84,7 +84,10 @@ final class Leases {
         Duration phaseTimeout = Binder.get(context.getEnvironment())
                 .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
                 .orElse(DEFAULT_PHASE_TIMEOUT);
-        return new LeaderLifecycle(lease, spec.listeners(), spec.startAttempts(), context, phaseTimeout);
+        LeaderLifecycle lifecycle =
+                new LeaderLifecycle(lease, spec.listeners(), spec.startAttempts(), context, phaseTimeout);
+        lifecycle.setOnListenerStop(spec.onListenerStop());
+        return lifecycle;
     }
 
     LeaseStore firstLeaseStore(String name) {

@@ -1,0 +1,123 @@
+package io.leasehold.spring;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.ClassUtils;
+
+/** A method of a bean, and what {@link LeaderOnly} requires of it. Beans of several classes can inherit the same method. */
+@SuppressWarnings("deprecation")
+record LeaderOnlyMethod(Class<?> type, Method method) {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyMethod.class);
+
+    /** Methods that are called before there is a proxy, or past it. */
+    private static final List<String> CALLBACKS =
+            List.of("jakarta.annotation.PostConstruct", "jakarta.annotation.PreDestroy");
+
+    LeaderOnlyMethod {
+        type = ClassUtils.getUserClass(type);
+    }
+
+    /** All methods of a class, annotated or not. */
+    static List<LeaderOnlyMethod> allOf(Class<?> type) {
+        return MethodIntrospector.selectMethods(type, (Method method) -> !method.isSynthetic()).stream()
+                .map(method -> new LeaderOnlyMethod(type, method))
+                .toList();
+    }
+
+    /** The method's annotation. That of its class counts for listeners and scheduled methods only. */
+    @Nullable
+    LeaderOnly annotation() {
+        LeaderOnly own = AnnotatedElementUtils.findMergedAnnotation(method, LeaderOnly.class);
+        if (own != null) {
+            return own;
+        }
+        LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class);
+        return ofType != null
+                        && (isScheduled()
+                                || isListener()
+                                || annotations().isPresent(ListenerAnnotations.REDIS_LISTENER))
+                ? ofType
+                : null;
+    }
+
+    boolean isListener() {
+        return !ListenerAnnotations.on(method).isEmpty();
+    }
+
+    boolean isScheduled() {
+        return annotations().isPresent(Scheduled.class);
+    }
+
+    /** Whether each call is checked. For listeners and {@code @Bean} methods, only the container is controlled. */
+    boolean isAdvised() {
+        return annotation() != null && !isListener() && !annotations().isPresent(Bean.class);
+    }
+
+    void requireAdvisable() {
+        boolean isForeign = (method.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) == 0
+                && !method.getDeclaringClass().getPackageName().equals(type.getPackageName());
+        if (isForeign
+                || (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0
+                || Modifier.isFinal(type.getModifiers())) {
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + this
+                            + " has no effect: Spring can't intercept a method that is private, static or final, that is in a"
+                            + " final class, or that is package-private and inherited from another package.",
+                    "Make the class and the method non-final, and the method protected or public.");
+        }
+        MergedAnnotations annotations = annotations();
+        if (CALLBACKS.stream().anyMatch(annotations::isPresent)) {
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + this
+                            + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
+                    "Listen to the events LeadershipAcquired and LeadershipLost instead.");
+        }
+        if (annotations.stream(Scheduled.class).anyMatch(LeaderOnlyMethod::runsOnce)) {
+            LOG.warn(
+                    "The @LeaderOnly method {} is scheduled to run once after the start, and is skipped if another instance"
+                            + " leads then. Listen to the event LeadershipAcquired instead, or give @Scheduled a fixed delay,"
+                            + " a fixed rate or a cron expression",
+                    this);
+        }
+    }
+
+    void requireSkippable() {
+        if (method.getReturnType() != void.class && method.getReturnType() != Optional.class) {
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + this + ", which returns "
+                            + method.getReturnType().getSimpleName() + ": a skipped call has nothing to return.",
+                    "Let it return nothing, or an Optional.");
+        }
+    }
+
+    private static boolean runsOnce(MergedAnnotation<Scheduled> scheduled) {
+        return Stream.of("cron", "fixedDelay", "fixedDelayString", "fixedRate", "fixedRateString")
+                .allMatch(scheduled::hasDefaultValue);
+    }
+
+    private MergedAnnotations annotations() {
+        return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
+    }
+
+    String shortName() {
+        return ClassUtils.getShortName(type) + "." + method.getName();
+    }
+
+    @Override
+    public String toString() {
+        return type.getName() + "." + method.getName();
+    }
+}

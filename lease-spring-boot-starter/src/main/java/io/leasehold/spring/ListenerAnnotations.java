@@ -1,0 +1,94 @@
+package io.leasehold.spring;
+
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.StringValueResolver;
+
+/** Recognizes listeners and message handlers by their annotations, without depending on a messaging library. */
+@SuppressWarnings("deprecation")
+final class ListenerAnnotations {
+    /** Its container serves other listeners too, and a channel keeps no message: its calls are skipped instead. */
+    static final String REDIS_LISTENER = "org.springframework.data.redis.annotation.RedisListener";
+
+    /** Spring's listener and handler annotations all carry it, whatever the technology. */
+    private static final String MAPPING = "org.springframework.messaging.handler.annotation.MessageMapping";
+
+    private static final String SQS_HANDLER = "io.awspring.cloud.sqs.annotation.SqsHandler";
+    private static final String INTEGRATION = "org.springframework.integration.annotation";
+    private static final Set<String> CALLBACKS =
+            Set.of("accept", "apply", "handleMessage", "onMessage", "onMessageBatch", "received");
+
+    private ListenerAnnotations() {}
+
+    /** The listener annotations of a method or a class, such as {@code @JmsListener}. */
+    static List<MergedAnnotation<?>> on(AnnotatedElement element) {
+        return annotations(element).stream(MAPPING)
+                .<MergedAnnotation<?>>mapMulti((mapping, found) -> {
+                    MergedAnnotation<?> listener = mapping.getMetaSource();
+                    if (listener != null
+                            && listener.getValue("id", String.class).isPresent()
+                            && !listener.getType().getName().equals(REDIS_LISTENER)) {
+                        found.accept(listener);
+                    }
+                })
+                .toList();
+    }
+
+    /** The ids of those listeners, which are to follow a lease. */
+    static List<String> requireIds(AnnotatedElement element, StringValueResolver values) {
+        List<String> ids = new ArrayList<>();
+        for (MergedAnnotation<?> listener : on(element)) {
+            String id = values.resolveStringValue(listener.getString("id"));
+            if (id == null || id.isEmpty()) {
+                String name = "@" + listener.getType().getSimpleName();
+                throw new UnsuitableListenerException(
+                        "@LeaderOnly on " + element + ": its " + name
+                                + " has no id, and without one its container can't be found.",
+                        "Set the attribute id of " + name + "."
+                                + (listener.getValue("idIsGroup").isPresent()
+                                        ? " Set idIsGroup = false as well, or the id becomes the consumer group."
+                                        : ""));
+            }
+            ids.add(id);
+        }
+        return ids;
+    }
+
+    /** Whether the listener on a class calls the method: it is a handler, or a public method of a class without handlers. */
+    static boolean isCalledByListenerOf(Class<?> type, Method method) {
+        return !on(type).isEmpty()
+                && (isHandler(method)
+                        || (Modifier.isPublic(method.getModifiers())
+                                && !annotations(method).isPresent(Scheduled.class)
+                                && MethodIntrospector.selectMethods(type, (Method other) -> isHandler(other))
+                                        .isEmpty()));
+    }
+
+    /** Whether a method without a listener annotation looks like one that a messaging framework calls. */
+    static boolean mayHandleMessages(Method method) {
+        return CALLBACKS.contains(method.getName())
+                || isHandler(method)
+                || annotations(method).stream()
+                        .anyMatch(annotation ->
+                                annotation.getType().getPackageName().equals(INTEGRATION));
+    }
+
+    private static boolean isHandler(Method method) {
+        MergedAnnotations annotations = annotations(method);
+        return (annotations.isPresent(MAPPING) || annotations.isPresent(SQS_HANDLER))
+                && on(method).isEmpty();
+    }
+
+    private static MergedAnnotations annotations(AnnotatedElement element) {
+        return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY);
+    }
+}

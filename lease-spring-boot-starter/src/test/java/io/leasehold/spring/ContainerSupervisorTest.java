@@ -1,0 +1,216 @@
+package io.leasehold.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.LeaseSettings;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.ListenersStatus.Stage;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
+
+@ExtendWith(OutputCaptureExtension.class)
+class ContainerSupervisorTest {
+    private static final LeaseSettings SETTINGS = LeaseSettings.builder("orders")
+            .ttl(Duration.ofHours(1))
+            .retryDelay(Duration.ofSeconds(1))
+            .build();
+
+    private final LeaderLease lease = new LeaderLease(SETTINGS, MemoryStores.lease(), null);
+    private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
+    private final FakeContainer container = new FakeContainer("feed").onStart(() -> failure.set(null));
+    private final ListenerContainer reporting = new ListenerContainer("feed", container) {
+        @Override
+        protected @Nullable String failure() {
+            return failure.get();
+        }
+    };
+    private final List<FollowedContainer> followed = List.of(new FollowedContainer(reporting, Runnable::run));
+    private final ListenersProgress progress = new ListenersProgress(SETTINGS.drainTimeout());
+    private Lease term;
+    private ContainerSupervisor supervisor;
+    private long nowNs;
+
+    @BeforeEach
+    void lead() {
+        lease.start();
+        await().until(lease::isHeld);
+        term = lease.current().orElseThrow();
+        progress.enter(Stage.STARTED);
+        supervisor = new ContainerSupervisor(term, SETTINGS, 3, ListenerStopPolicy.WARN, progress, lease::stepDown);
+    }
+
+    @AfterEach
+    void close() {
+        lease.close();
+    }
+
+    @Test
+    void aFailedContainerIsRestartedAfterGrowingPausesAndThenTheLeaderStepsDown() {
+        start();
+        for (int pause : List.of(1000, 2000)) {
+            breakDown();
+            assertThat(progress.startFailure()).contains("feed failed", "permission denied");
+            pollAfter(pause - 1);
+            assertThat(container.isRunning()).isFalse();
+            pollAfter(1);
+            assertThat(container.isRunning()).isTrue();
+            pollAfter(1);
+            assertThat(progress.startFailure()).isNull();
+            assertThat(term.isSurrendering()).isFalse();
+        }
+
+        breakDown();
+
+        assertThat(term.isSurrendering()).isTrue();
+        assertThat(progress.startFailures()).isEqualTo(3);
+    }
+
+    @Test
+    void failuresAreForgottenAfterATtlWithoutOne() {
+        start();
+        for (int i = 0; i < 5; i++) {
+            breakDown();
+            pollAfter(1000);
+            assertThat(container.isRunning()).isTrue();
+            pollAfter(1);
+            pollAfter(SETTINGS.ttl().toMillis());
+        }
+
+        assertThat(term.isSurrendering()).isFalse();
+    }
+
+    @Test
+    void aRestartThatThrowsCountsAsAFailure() {
+        start();
+        container.onStart(() -> {
+            throw new IllegalStateException("no such topic");
+        });
+        breakDown();
+        pollAfter(1000);
+        pollAfter(1);
+
+        assertThat(progress.startFailure()).contains("attempt 2 of 3", "no such topic");
+        assertThat(container.isRunning()).isFalse();
+    }
+
+    @Test
+    void aRestartThatHangsForATtlEndsTheTerm() {
+        start();
+        container.onStop(callback -> {});
+        breakDown();
+        pollAfter(1000);
+        pollAfter(SETTINGS.ttl().toMillis() - 1);
+        assertThat(term.isSurrendering()).isFalse();
+
+        pollAfter(1);
+
+        assertThat(term.isSurrendering()).isTrue();
+    }
+
+    @Test
+    void aRestartThatIsQueuedDoesNotRunAfterTheTerm() {
+        CompletableFuture<Runnable> stopped = new CompletableFuture<>();
+        start();
+        container.onStop(stopped::complete);
+        breakDown();
+        pollAfter(1000);
+
+        lease.stepDown();
+        stopped.join().run();
+
+        assertThat(container.calls()).containsExactly("start", "stop", "stopped");
+    }
+
+    @Test
+    void aStopByTheApplicationIsLoggedOnceAndNotUndone(CapturedOutput output) {
+        start();
+        container.stop();
+        for (int i = 0; i < 5; i++) {
+            pollAfter(1000);
+        }
+
+        assertThat(output).containsOnlyOnce("lease.on-listener-stop=step-down");
+        assertThat(container.calls()).containsExactly("start", "stop");
+        assertThat(term.isSurrendering()).isFalse();
+    }
+
+    @Test
+    void neitherAContainerThatNeverRanNorABriefStopIsReported(CapturedOutput output) {
+        pollAfter(1000);
+        pollAfter(1000);
+        container.start();
+        pollAfter(1000);
+        container.stop();
+        pollAfter(1000);
+        container.start();
+        pollAfter(1000);
+
+        assertThat(output).doesNotContain("was stopped");
+    }
+
+    @Test
+    void inAnApplicationAContainerThatKeepsFailingEndsTheTerm() {
+        container.onStart(() -> failure.set("permission denied"));
+        ListenerSource source = () -> Stream.of(reporting);
+        try (Replica replica = Replica.start(MemoryStores.lease(), context -> {
+            TestPropertyValues.of("lease.start-attempts=2").applyTo(context);
+            context.registerBean(ListenerSource.class, () -> source);
+        })) {
+            awaitLoss(replica);
+
+            assertThat(Collections.frequency(container.calls(), "start")).isEqualTo(2);
+            assertThat(replica.listeners().startFailure()).contains("permission denied");
+        }
+    }
+
+    @Test
+    void aSettingLetsAStopByTheApplicationEndTheTerm() {
+        try (Replica replica = Replica.start(
+                MemoryStores.lease(),
+                context -> TestPropertyValues.of("lease.on-listener-stop=step-down")
+                        .applyTo(context),
+                container)) {
+            await().until(container::isRunning);
+
+            container.stop();
+
+            awaitLoss(replica);
+            assertThat(container.calls()).containsExactly("start", "stop");
+        }
+    }
+
+    private static void awaitLoss(Replica replica) {
+        await().until(() -> replica.events().published().size() == 2);
+    }
+
+    private void start() {
+        container.start();
+        supervisor.expectRunning(followed);
+    }
+
+    private void breakDown() {
+        failure.set("permission denied");
+        pollAfter(1);
+    }
+
+    private void pollAfter(long millis) {
+        nowNs += TimeUnit.MILLISECONDS.toNanos(millis);
+        supervisor.poll(followed, nowNs);
+    }
+}
