@@ -1,7 +1,6 @@
 package io.leasehold;
 
 import io.leasehold.LeaseClock.Moment;
-import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseObserver.Observed;
 import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
@@ -9,8 +8,11 @@ import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.PreparedWrite;
+import io.leasehold.store.PreparedWrite.Finding;
 import io.leasehold.store.StateVersion;
 import io.leasehold.store.WriteOutcome;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,7 @@ final class Holding {
     private final AtomicBoolean reported = new AtomicBoolean();
     private final CompletableFuture<Observed> drain = new CompletableFuture<>();
     private final LeaseSnapshot predecessor;
+    private final RenewalReport renewal;
     private LeaseRecord record;
     /** When the next renewal is due, or the next attempt to release. */
     private long nextWriteAtNs;
@@ -49,15 +52,16 @@ final class Holding {
     private boolean releasing;
     private @Nullable Exception releaseFailure;
     private long lastVerification;
-    private boolean warned;
-    private Outcome attempted = Outcome.FAILED;
-    private @Nullable Throwable attemptFailure;
+
+    /** Whether the next read is the verify read, because the last one did not find the leader's record. */
+    private boolean verifying;
 
     Holding(LeaseContext context, Lease lease, StateOpening.Claim claim, Ending ending) {
         this.context = context;
         this.lease = lease;
         this.term =
                 new ListenerCalls.Term(lease, context.observers().begin(Operation.START, lease), () -> started(claim));
+        this.renewal = new RenewalReport(context, lease);
         this.ending = ending;
         this.record = claim.record();
         this.predecessor = claim.predecessor();
@@ -87,7 +91,14 @@ final class Holding {
     /** Counts, logs and begins to observe the surrender, once there is one. From any thread. */
     void reportSurrender() {
         SurrenderReason reason = lease.reason();
-        if (reason == null || !reported.compareAndSet(false, true)) {
+        if (reason == null) {
+            return;
+        }
+        boolean first = reported.compareAndSet(false, true);
+        if (!lease.isDraining() || (first && reason == SurrenderReason.UNCONFIRMED)) {
+            renewal.timedOut();
+        }
+        if (!first) {
             return;
         }
         try {
@@ -170,95 +181,115 @@ final class Holding {
     }
 
     private long renew() {
-        TermState state = lease.termState();
-        if (state != null) {
-            state.writer().verify();
+        boolean verifyRead = verifying;
+        verifying = false;
+        if (!verifyRead) {
+            TermState state = lease.termState();
+            if (state != null) {
+                state.writer().verify();
+            }
+            renewal.begin();
         }
-        Observed observation = context.observers().begin(Operation.RENEW, lease);
-        Scope scope = observation.enter();
-        note(Outcome.FAILED, null);
+        Scope scope = renewal.enter();
         try {
-            return write();
+            return readAndWrite(verifyRead);
+        } catch (LeaseStoreException | RuntimeException e) {
+            renewal.failed(e);
+            return backOff(e);
         } finally {
             scope.close();
-            observation.end(attempted, attemptFailure);
+            if (!verifying) {
+                renewal.end();
+            }
         }
     }
 
-    /** What the attempt to renew has come to so far. */
-    private void note(Outcome outcome, @Nullable Throwable failure) {
-        attempted = outcome;
-        attemptFailure = failure;
+    private long readAndWrite(boolean verifyRead) throws LeaseStoreException {
+        Moment begun = context.clock().now();
+        PreparedWrite read = context.store().prepare(predecessor, record).orElse(null);
+        if (read == null) {
+            return written(context.store().replace(predecessor, nextRecord(begun)), begun, null);
+        }
+        // The read may have taken any time, and a successor may lead by now.
+        if (!lease.isHeld()) {
+            renewal.note(Outcome.EXPIRED, read.failure());
+            return ended();
+        }
+        if (!verifyRead && isInconclusive(read)) {
+            renewal.note(Outcome.FAILED, read.failure());
+            return verifyLater(read);
+        }
+        return written(read.write(nextRecord(begun)), begun, read.failure());
     }
 
-    private long write() {
-        Moment begun = context.clock().now();
+    private static boolean isInconclusive(PreparedWrite read) {
+        return read.finding() == Finding.UNREADABLE || read.finding() == Finding.NONE;
+    }
+
+    private long verifyLater(PreparedWrite read) {
+        LOG.debug("Lease {}: epoch {} was not read; reading again", lease.name(), lease.epoch(), read.failure());
+        nextWriteAtNs = context.clock().nanoTime() + context.retryNs();
+        verifying = true;
+        return 0;
+    }
+
+    private LeaseRecord nextRecord(Moment begun) {
+        Duration ttl = context.settings().ttl();
         record = record.renewed(
                         record.sequence() + 1,
-                        context.settings().ttl(),
-                        Instant.ofEpochMilli(begun.wallMs())
-                                .plus(context.settings().ttl()))
+                        ttl,
+                        Instant.ofEpochMilli(begun.wallMs()).plus(ttl))
                 .withState(newestState());
-        try {
-            WriteOutcome outcome = context.store().replace(predecessor, record);
-            nextWriteAtNs = begun.monotonicNs() + context.renewIntervalNs();
-            return written(outcome, begun);
-        } catch (LeaseStoreException | RuntimeException e) {
-            context.memory().lookFailed(e);
-            context.counters().renewed(RenewOutcome.FAILED);
-            note(Outcome.FAILED, e);
-            warn("it is not known whether the lease was renewed", e);
-            // However long the store asks for, a holder cannot wait longer.
-            nextWriteAtNs = context.clock().nanoTime()
-                    + Math.min(
-                            context.memory().backOffNs(context.retryNs(), context.renewIntervalNs()),
-                            context.renewIntervalNs());
-            return 0;
-        }
+        return record;
     }
 
-    private long written(WriteOutcome outcome, Moment begun) {
+    private long written(WriteOutcome outcome, Moment begun, @Nullable LeaseStoreException readFailure) {
+        nextWriteAtNs = begun.monotonicNs() + context.renewIntervalNs();
         switch (outcome) {
             case CONFIRMED -> {
-                note(Outcome.EXPIRED, null);
+                renewal.note(Outcome.EXPIRED, null);
                 if (lease.confirm(begun)) {
-                    note(Outcome.CONFIRMED, null);
-                    context.counters().renewed(RenewOutcome.CONFIRMED);
-                    confirmedAgain();
+                    renewal.confirmed();
+                    context.memory().lookSucceeded();
                 }
             }
             case UNVERIFIED -> {
-                context.counters().renewed(RenewOutcome.UNVERIFIED);
-                LeaseStoreException failure = new LeaseStoreException("A renewal was written to "
-                        + context.store().location() + ", but reading it back failed, or didn't show it");
-                context.memory().lookFailed(failure);
-                note(Outcome.UNVERIFIED, failure);
-                warn("a renewal could not be confirmed", failure);
+                LeaseStoreException failure = readFailure != null
+                        ? readFailure
+                        : new LeaseStoreException("A renewal was written to "
+                                + context.store().location() + ", but reading it back failed, or didn't show it");
+                renewal.unverified(failure);
+                return backOff(failure);
             }
             case SUPERSEDED -> {
-                return superseded();
+                LOG.debug("Lease {}: epoch {} superseded", lease.name(), lease.epoch());
+                renewal.superseded(readFailure != null);
+                lease.end(SurrenderReason.SUPERSEDED);
+                return ended();
             }
         }
         return 0;
     }
 
-    private void confirmedAgain() {
-        if (warned && !lease.isSurrendering()) {
-            LOG.info("Lease {}: epoch {} is renewed again", lease.name(), lease.epoch());
-        }
-        warned = false;
-        context.memory().lookSucceeded();
+    private long backOff(Exception failure) {
+        context.memory().lookFailed(failure);
+        long waitNs = context.memory().backOffNs(context.retryNs(), context.renewIntervalNs());
+        // However long the store asks for, a holder cannot wait longer.
+        nextWriteAtNs = context.clock().nanoTime() + Math.min(waitNs, context.renewIntervalNs());
+        return 0;
     }
 
-    private long superseded() {
-        LOG.debug("Lease {}: epoch {} superseded", lease.name(), lease.epoch());
-        note(Outcome.SUPERSEDED, null);
-        lease.end(SurrenderReason.SUPERSEDED);
-        return ended();
+    /** Gives up a renewal that waits for its verify read. */
+    private void abandonRenewal() {
+        if (verifying && !releasing) {
+            verifying = false;
+            renewal.end();
+        }
     }
 
     /** The term is over: nothing is written any more. The work may go on stopping until the deadline. */
     private long ended() {
+        abandonRenewal();
         long leftNs = lease.untilDeadlineNs();
         boolean stopped = context.listeners().haveStopped();
         if (leftNs <= 0 || stopped) {
@@ -270,6 +301,7 @@ final class Holding {
 
     /** The work has stopped: nobody here holds the lease from now on, and a standby may claim it at once. */
     private long release() {
+        abandonRenewal();
         SurrenderReason reason = Objects.requireNonNull(lease.reason());
         if (!releasing && lease.end(SurrenderReason.STEPPED_DOWN)) {
             releasing = true;
@@ -282,7 +314,18 @@ final class Holding {
         Outcome outcome = Outcome.STOPPED;
         if (releasing && lease.untilDeadlineNs() > 0) {
             try {
-                WriteOutcome written = context.store().replace(predecessor, record);
+                PreparedWrite read =
+                        context.store().prepare(predecessor, record).orElse(null);
+                if (read != null && lease.untilDeadlineNs() <= 0) {
+                    releaseFailure = new LeaseStoreException(
+                            "The deadline passed while " + context.store().location() + " was read", read.failure());
+                    return released(reason, outcome);
+                }
+                if (read != null && !verifying && isInconclusive(read)) {
+                    releaseFailure = read.failure();
+                    return verifyLater(read);
+                }
+                WriteOutcome written = read == null ? context.store().replace(predecessor, record) : read.write(record);
                 LOG.debug("Lease {}: epoch {} released, {}", lease.name(), lease.epoch(), written);
                 outcome = written == WriteOutcome.SUPERSEDED ? Outcome.STOPPED : Outcome.RELEASED;
                 releaseFailure = null;
@@ -296,6 +339,10 @@ final class Holding {
                 }
             }
         }
+        return released(reason, outcome);
+    }
+
+    private long released(SurrenderReason reason, Outcome outcome) {
         if (releaseFailure != null) {
             LOG.warn(
                     "Lease {}: epoch {} may not have been released; other instances take over after the ttl",
@@ -306,25 +353,5 @@ final class Holding {
         boolean rest = reason == SurrenderReason.STEPPED_DOWN || reason == SurrenderReason.LISTENER_FAILED;
         standBy(rest, outcome, releaseFailure);
         return 0;
-    }
-
-    /** One warning for a streak of failures; the rest at debug. */
-    private void warn(String what, Exception failure) {
-        if (warned) {
-            LOG.debug("Lease {}: epoch {}: {}", lease.name(), lease.epoch(), what, failure);
-            return;
-        }
-        warned = true;
-        LOG.warn(
-                "Lease {}: epoch {}: {}. "
-                        + (lease.isSurrendering()
-                                ? "The term is already ending; its work has {} left to stop. {}"
-                                : "This instance steps down within {} unless a renewal succeeds. {}"),
-                lease.name(),
-                lease.epoch(),
-                what,
-                LeaseClock.seconds(lease.remaining().toNanos()),
-                StateOpening.describe(failure));
-        LOG.debug("Lease {}: the cause", lease.name(), failure);
     }
 }

@@ -34,11 +34,13 @@ final class LeaseCounters {
 
     void renewed(RenewOutcome outcome) {
         get(renewals, outcome).incrementAndGet();
-        if (outcome == RenewOutcome.UNVERIFIED) {
+        if (outcome != RenewOutcome.CONFIRMED) {
             unverifiedStreak.incrementAndGet();
-        } else if (outcome == RenewOutcome.CONFIRMED) {
-            unverifiedStreak.set(0);
         }
+    }
+
+    void resetUnverifiedStreak() {
+        unverifiedStreak.set(0);
     }
 
     void committed(CommitOutcome outcome, int number) {
@@ -61,7 +63,8 @@ final class LeaseCounters {
     }
 
     long unverifiedRenews() {
-        return get(renewals, RenewOutcome.UNVERIFIED).get();
+        return get(renewals, RenewOutcome.UNVERIFIED).get()
+                + get(renewals, RenewOutcome.FAILED).get();
     }
 
     long unverifiedStreak() {

@@ -33,9 +33,9 @@ public record LeaseCounts(
     public enum RenewOutcome {
         /** It is known to be in the store, and nothing higher is. */
         CONFIRMED,
-        /** It was written and could not be confirmed. */
+        /** It was written, but the read before or after the write did not confirm it. */
         UNVERIFIED,
-        /** It is not known whether it was written. */
+        /** It failed, was given up, or had no answer in time. It may have been written. */
         FAILED
     }
 

@@ -154,6 +154,7 @@ final class LeaseElection {
 
     private long finish() {
         standby.abandonClaim();
+        context.counters().resetUnverifiedStreak();
         closed = true;
         return NEVER;
     }
@@ -169,6 +170,7 @@ final class LeaseElection {
                 LOG.info("Lease {}: the lease can be read again", name);
             }
             warned = false;
+            context.counters().resetUnverifiedStreak();
             context.memory().lookSucceeded();
             return nextInNs;
         } catch (LeaseStoreException | RuntimeException e) {

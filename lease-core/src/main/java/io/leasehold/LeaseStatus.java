@@ -20,8 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param lastConfirmed when the last renew, or the claim, of the current term was confirmed, by the wall clock; null on a
  *     standby
  * @param sinceConfirmed the time since then, by the monotonic or the wall clock, whichever shows more; zero on a standby
- * @param unverifiedRenews how many renews were written, or may have been, and could not be confirmed
- * @param unverifiedStreak how many of them there were in a row until now
+ * @param unverifiedRenews how many renewals could not be confirmed: the sum of {@link LeaseCounts.RenewOutcome#UNVERIFIED}
+ *     and {@link LeaseCounts.RenewOutcome#FAILED}. A renewal that hangs counts when the leader steps down for lack of it, and
+ *     at the latest at the deadline. One that is refused because another instance leads doesn't count
+ * @param unverifiedStreak how many of them there were in a row; 0 again once a renewal is confirmed, or this process has
+ *     read the lease as a standby, or has left the election
  * @param reachable whether the last look at the lease succeeded
  * @param lastFailure why the lease store failed last; null where it never did
  * @param stateFailure of a holder, why it could not write or find its state when it last tried; of a standby, why the state

@@ -36,20 +36,27 @@
  *   <li>A term that has ended never comes back to life.
  * </ul>
  *
- * <h2>The holder that cannot confirm</h2>
+ * <h2>The leader that cannot confirm</h2>
  *
- * <p>The holder is biased to stay, the standby is not. Were both to give up on a failed call, a hiccup of the storage of two
- * seconds would leave nobody in charge; were both to go on, there would be two. A standby whose read fails cannot tell whether
- * a holder is alive: it never guesses, it waits and reads again. A holder knows that nobody may succeed it before its ttl has
- * passed, so inside that time a renew that fails costs nothing: it tries again.
+ * <p>A leader prefers to stay, and a standby never guesses. If both gave up after a failed read, a short outage of the store
+ * would leave no leader. If both went on, there would be two. A standby whose read fails cannot tell whether a leader is alive,
+ * so it waits and reads again. A leader knows that no standby may take over before the ttl has passed, so staying is safe
+ * until then.
  *
- * <p>The bias is capped. <i>Last confirmed</i> advances only with a renew that is known to be in the store and was followed by
- * a look that showed nothing higher. A failed renew never advances it, and neither does one that was written and could not be
- * looked at, which is counted as <i>unverified</i>. So the work begins to end at the drain point, and the term is over at the
- * deadline.
+ * <p>That preference is capped at one ttl after the last confirmation, less the margin. Without the cap, a leader whose reads
+ * fail while its writes succeed would never see its successor. A renewal that is not confirmed never moves the deadline, and
+ * counts in {@link io.leasehold.LeaseStatus#unverifiedRenews()}. The work begins to stop at the drain point, and the term is
+ * over at the deadline.
  *
- * <p>No renew replaces the claim of another. A server compares the record. In files, a holder looks at its own file first, and
- * writes it again where it is missing or unreadable, but only in the directory with the right marker.
+ * <p>On a server, a renewal is one conditional write. A file system has none, so reading is the leader's only evidence:
+ *
+ * <ol>
+ *   <li>The leader reads the lease. If the read fails or finds nothing, it pauses for the retry delay and reads again (the
+ *       verify read). Damaged contents count as a failed read.
+ *   <li>After each read, it steps down without a write if the deadline has passed or another instance holds the lease.
+ *   <li>Otherwise it writes its own term, and never another one. The renewal is confirmed only if the last read found the
+ *       leader's record or none, and a listing after the write shows no higher epoch.
+ * </ol>
  */
 @NullMarked
 package io.leasehold;

@@ -35,8 +35,8 @@ final class ElectionMutants {
                         Rule.ONE_HOLDER,
                         Mutant.edit(
                                 "Holding.java",
-                                "context.counters().renewed(RenewOutcome.UNVERIFIED);",
-                                "context.counters().renewed(RenewOutcome.UNVERIFIED); lease.confirm(begun);"),
+                                "renewal.unverified(failure);",
+                                "renewal.unverified(failure); lease.confirm(begun);"),
                         Mutant.A_LATE_RENEW_COUNTS),
                 Mutant.explored(
                         "THE_DEADLINE_NEVER_COMES",

@@ -15,9 +15,9 @@ import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseRecord;
-import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.PreparedWrite;
 import io.leasehold.store.WriteOutcome;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -58,8 +58,8 @@ final class ExploredProcess implements Executor {
         }
 
         @Override
-        public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
-            return super.replace(expected, next.withTerms(""));
+        WriteOutcome write(PreparedWrite.Writer writer, LeaseRecord next) throws LeaseStoreException {
+            return super.write(writer, next.withTerms(""));
         }
     }
 

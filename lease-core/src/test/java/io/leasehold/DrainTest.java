@@ -55,7 +55,6 @@ class DrainTest {
 
     private void storeFails() {
         holder.store.readsFail = true;
-        holder.store.write = FaultyLeaseStore.Write.CANNOT_BE_CONFIRMED;
     }
 
     @Test
@@ -75,7 +74,6 @@ class DrainTest {
         storeFails();
         holder.pass(DRAIN_POINT);
         holder.store.readsFail = false;
-        holder.store.write = FaultyLeaseStore.Write.PASSES;
         holder.pass(RENEW);
         assertThat(holder.status().sinceConfirmed()).isLessThan(RENEW);
         assertThat(holder.election.phase()).isEqualTo(Phase.DRAINING);

@@ -4,7 +4,10 @@ import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.PreparedWrite;
+import io.leasehold.store.PreparedWrite.Finding;
 import io.leasehold.store.WriteOutcome;
+import java.util.Optional;
 
 /** A lease store whose reads, writes and looks after a write fail when a test says so, and that counts its calls. */
 final class FaultyLeaseStore extends HookedLeaseStore {
@@ -37,13 +40,23 @@ final class FaultyLeaseStore extends HookedLeaseStore {
     }
 
     @Override
-    public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
+    public Optional<PreparedWrite> prepare(LeaseSnapshot expected, LeaseRecord own) throws LeaseStoreException {
+        return super.prepare(expected, own).map(read -> {
+            reads++;
+            return readsFail
+                    ? new PreparedWrite(Finding.UNREADABLE, new LeaseStoreException("read fails"), read.writer())
+                    : read;
+        });
+    }
+
+    @Override
+    WriteOutcome write(PreparedWrite.Writer writer, LeaseRecord next) throws LeaseStoreException {
         writes++;
         if (write == Write.FAILS) {
             beforeWrite.run();
             throw new LeaseStoreException("write fails");
         }
-        WriteOutcome outcome = super.replace(expected, next);
+        WriteOutcome outcome = super.write(writer, next);
         return switch (write) {
             case CANNOT_BE_CONFIRMED -> WriteOutcome.UNVERIFIED;
             default -> outcome;

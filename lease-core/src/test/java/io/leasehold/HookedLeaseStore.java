@@ -4,8 +4,10 @@ import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.PreparedWrite;
 import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
+import java.util.Optional;
 
 /** A lease store that runs what a test says around its calls: to hang, to fail, to act. Safe for use by several threads. */
 class HookedLeaseStore implements LeaseStore {
@@ -37,9 +39,20 @@ class HookedLeaseStore implements LeaseStore {
     }
 
     @Override
+    public Optional<PreparedWrite> prepare(LeaseSnapshot expected, LeaseRecord own) throws LeaseStoreException {
+        return store.prepare(expected, own)
+                .map(read -> new PreparedWrite(read.finding(), read.failure(), next -> write(read::write, next)));
+    }
+
+    @Override
     public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
+        return write(record -> store.replace(expected, record), next);
+    }
+
+    /** Every write passes here, prepared or not. */
+    WriteOutcome write(PreparedWrite.Writer writer, LeaseRecord next) throws LeaseStoreException {
         beforeWrite.run();
-        WriteOutcome outcome = store.replace(expected, next);
+        WriteOutcome outcome = writer.write(next);
         afterWrite.run();
         return outcome;
     }

@@ -6,7 +6,9 @@ import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.PreparedWrite;
 import io.leasehold.store.WriteOutcome;
+import java.util.Optional;
 
 /** A lease store whose claims and releases are looked at as they pass. */
 final class RecordingLeaseStore implements LeaseStore {
@@ -36,7 +38,17 @@ final class RecordingLeaseStore implements LeaseStore {
     }
 
     @Override
+    public Optional<PreparedWrite> prepare(LeaseSnapshot expected, LeaseRecord own) throws LeaseStoreException {
+        return store.prepare(expected, own)
+                .map(read -> new PreparedWrite(read.finding(), read.failure(), next -> write(read::write, next)));
+    }
+
+    @Override
     public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
+        return write(record -> store.replace(expected, record), next);
+    }
+
+    private WriteOutcome write(PreparedWrite.Writer writer, LeaseRecord next) throws LeaseStoreException {
         if (next.released()) {
             process.simulation().figures().releases++;
             if (process.isWorkGoingOn(next.epoch())) {
@@ -47,7 +59,7 @@ final class RecordingLeaseStore implements LeaseStore {
             }
         }
         long begunNs = process.simulation().time().nowNs();
-        WriteOutcome outcome = store.replace(expected, next);
+        WriteOutcome outcome = writer.write(next);
         if (outcome == WriteOutcome.CONFIRMED) {
             process.simulation().liveness().confirmed(next, begunNs);
         }

@@ -84,6 +84,11 @@ final class EpochDirectory {
         return withoutStrangers(termNames.select(files.list(path)));
     }
 
+    /** Like {@link #epochs()}, but reports the first failure. */
+    NavigableSet<Long> epochsOnce() throws IOException {
+        return withoutStrangers(termNames.select(files.withoutReopening().list(path)));
+    }
+
     private NavigableSet<Long> withoutStrangers(NavigableSet<Long> epochs) {
         long lower = 0;
         for (long epoch : epochs) {
@@ -113,6 +118,11 @@ final class EpochDirectory {
     /** The contents of an epoch's file, at most so many bytes; null where there is none. */
     byte @Nullable [] read(long epoch, int limit) throws IOException {
         return files.read(file(epoch), limit);
+    }
+
+    /** Like {@link #read}, but reports the first failure. */
+    byte @Nullable [] readOnce(long epoch, int limit) throws IOException {
+        return files.withoutReopening().read(file(epoch), limit);
     }
 
     /** Creates an epoch's file. False where another process has created it; an exception where that is not known. */

@@ -6,6 +6,8 @@ import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.PreparedWrite;
+import io.leasehold.store.PreparedWrite.Finding;
 import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +46,9 @@ public final class FileLeaseStore implements LeaseStore {
     private final EpochDirectory directory;
     private final boolean create;
     private volatile String reported = "";
+
+    /** The inode of the directory that this process last knew to be the lease's. */
+    private volatile long knownIdentity;
 
     FileLeaseStore(EpochDirectory directory, boolean create) {
         this.directory = directory;
@@ -95,12 +101,21 @@ public final class FileLeaseStore implements LeaseStore {
 
     @Override
     public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
-        try {
-            WriteOutcome outcome = next.sequence() == 0 ? claim(expected, next) : renew(expected, next);
-            return directory.mixed().hasRival(next, FILE_LIMIT) ? WriteOutcome.SUPERSEDED : outcome;
-        } catch (IOException e) {
-            throw failure("may or may not have been written, epoch " + next.epoch(), e);
+        if (next.sequence() > 0) {
+            PreparedWrite read = readOwn(expected, next);
+            // This caller makes no verify read, and a stale file handle must not fail its renewal.
+            return (read.finding() == Finding.UNREADABLE ? readOwn(expected, next) : read).write(next);
         }
+        try {
+            return unlessRivalled(claim(expected, next), next);
+        } catch (IOException e) {
+            throw writeFailure(next, e);
+        }
+    }
+
+    @Override
+    public Optional<PreparedWrite> prepare(LeaseSnapshot expected, LeaseRecord own) throws LeaseStoreException {
+        return Optional.of(readOwn(expected, own));
     }
 
     @Override
@@ -116,7 +131,9 @@ public final class FileLeaseStore implements LeaseStore {
     /** The name is won by whoever creates it; it counts only where the predecessor still is what was observed. */
     private WriteOutcome claim(LeaseSnapshot expected, LeaseRecord next) throws IOException {
         long epoch = next.epoch();
-        if (!directory.create(epoch, Json.write(next, directory.identity()))) {
+        long identity = directory.identity();
+        knownIdentity = identity;
+        if (!directory.create(epoch, Json.write(next, identity))) {
             return WriteOutcome.SUPERSEDED;
         }
         NavigableSet<Long> epochs = directory.epochs();
@@ -127,19 +144,47 @@ public final class FileLeaseStore implements LeaseStore {
         return outcome(expected, epoch, epochs);
     }
 
-    /** Where files were lost, another process can have claimed the same epoch. A claim that can be read is not replaced. */
-    private WriteOutcome renew(LeaseSnapshot expected, LeaseRecord next) throws IOException, LeaseStoreException {
-        LeaseRecord there = readOwn(next.epoch());
-        if (there == null && !isSame(expected)) {
-            throw new LeaseStoreException(directory.path() + " isn't the directory that the lease was claimed in");
+    /** Does every read that the write needs, so that none can hang after the leader has checked its deadline. */
+    private PreparedWrite readOwn(LeaseSnapshot expected, LeaseRecord own) throws LeaseStoreException {
+        OwnTermRead read = OwnTermRead.of(directory, own, FILE_LIMIT);
+        long identity = knownIdentity;
+        if (read.finding() == Finding.OTHER) {
+            return prepared(expected, read, identity);
         }
-        if (there == null) {
-            LOG.warn("{} is missing, damaged or unreadable, and is written again", directory.file(next.epoch()));
+        try {
+            identity = directory.identity();
+            if (read.finding() != Finding.OWN && !isSame(expected)) {
+                throw anotherDirectory(null);
+            }
+            knownIdentity = identity;
+            return prepared(expected, read, identity);
+        } catch (MarkerException | NoSuchFileException e) {
+            throw failure("was not written", e);
+        } catch (IOException e) {
+            // Without the marker, only the inode can show that the directory was replaced.
+            if (identity != knownIdentity) {
+                throw anotherDirectory(e);
+            }
+            return prepared(expected, OwnTermRead.unreadable(e), identity);
         }
-        if (there != null && !there.sameClaim(next)) {
-            return WriteOutcome.SUPERSEDED;
-        }
-        directory.replace(next.epoch(), Json.write(next, directory.identity()));
+    }
+
+    private PreparedWrite prepared(LeaseSnapshot expected, OwnTermRead read, long identity) {
+        IOException cause = read.failure();
+        return new PreparedWrite(read.finding(), cause == null ? null : failure("could not be read", cause), next -> {
+            if (read.finding() == Finding.NONE) {
+                LOG.warn("{} is missing, and is written again", directory.file(next.epoch()));
+            }
+            try {
+                return unlessRivalled(renew(expected, next, identity), next);
+            } catch (IOException e) {
+                throw writeFailure(next, e);
+            }
+        });
+    }
+
+    private WriteOutcome renew(LeaseSnapshot expected, LeaseRecord next, long identity) throws IOException {
+        directory.replace(next.epoch(), Json.write(next, identity));
         WriteOutcome outcome;
         try {
             outcome = outcome(expected, next.epoch(), directory.epochs());
@@ -153,15 +198,8 @@ public final class FileLeaseStore implements LeaseStore {
         return outcome;
     }
 
-    /** Null where the file is gone, damaged or unreadable. It can be replaced, as long as the directory's marker can be read. */
-    private @Nullable LeaseRecord readOwn(long epoch) {
-        LeaseRecord own = null;
-        try {
-            own = readLeniently(epoch);
-        } catch (IOException e) {
-            LOG.debug("{} can't be read", directory.file(epoch), e);
-        }
-        return own;
+    private WriteOutcome unlessRivalled(WriteOutcome outcome, LeaseRecord written) throws IOException {
+        return directory.mixed().hasRival(written, FILE_LIMIT) ? WriteOutcome.SUPERSEDED : outcome;
     }
 
     /** What a listing after a write shows: nothing higher, the own file there, and still the same lease. */
@@ -237,6 +275,14 @@ public final class FileLeaseStore implements LeaseStore {
         } catch (IOException e) {
             LOG.debug("Old epochs in {} could not be deleted", directory.path(), e);
         }
+    }
+
+    private LeaseStoreException anotherDirectory(@Nullable IOException cause) {
+        return new LeaseStoreException(directory.path() + " isn't the directory that the lease was claimed in", cause);
+    }
+
+    private LeaseStoreException writeFailure(LeaseRecord next, IOException cause) {
+        return failure("may or may not have been written, epoch " + next.epoch(), cause);
     }
 
     private LeaseStoreException failure(String what, IOException cause) {

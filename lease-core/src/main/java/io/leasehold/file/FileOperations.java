@@ -38,4 +38,9 @@ interface FileOperations {
 
     /** Creates a directory, not its parents; one that is there already is no failure. */
     void createDirectory(Path directory) throws IOException;
+
+    /** The same operations, for a caller that repeats a failed read itself. See {@link ReopeningFiles}. */
+    default FileOperations withoutReopening() {
+        return this;
+    }
 }

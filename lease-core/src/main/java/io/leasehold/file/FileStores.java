@@ -54,8 +54,12 @@ public final class FileStores {
     }
 
     private static EpochDirectory directory(Path path, Kind kind, String leaseName, Options options) {
+        return directory(path, kind, leaseName, options, new SystemFiles(options));
+    }
+
+    static EpochDirectory directory(Path path, Kind kind, String leaseName, Options options, FileOperations system) {
         Path absolute = DirectoryCheck.requireAbsolute(path);
-        FileOperations files = new SystemFiles(options);
+        FileOperations files = new ReopeningFiles(system);
         EpochDirectory directory = new EpochDirectory(absolute, kind, leaseName, files);
         new DirectoryCheck(absolute, files, options.create()).check(directory);
         Mount mount = Mount.of(absolute);

@@ -1,6 +1,7 @@
 package io.leasehold.store;
 
 import java.io.Closeable;
+import java.util.Optional;
 
 /**
  * A place that holds one lease.
@@ -77,6 +78,23 @@ public interface LeaseStore extends AutoCloseable {
      * @throws LeaseStoreException when it is not known whether the record was written
      */
     WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException;
+
+    /**
+     * Reads the lease before a renewal or release, in a store that has no conditional write. The leader checks its deadline
+     * after this read, and then writes through the result instead of {@link #replace}.
+     *
+     * <p>A store that wraps another one should forward this method. If it doesn't, the file store reads within {@code replace},
+     * and still confirms no renewal without a read. But there is then no pause before the second read, and no deadline check
+     * before the write.
+     *
+     * @param expected what the claim was made on
+     * @param own a record of the leader's term
+     * @return the result, also of a read that failed; by default empty, which makes the leader call {@code replace}
+     * @throws LeaseStoreException when nothing may be written, because this is not the lease that was claimed
+     */
+    default Optional<PreparedWrite> prepare(LeaseSnapshot expected, LeaseRecord own) throws LeaseStoreException {
+        return Optional.empty();
+    }
 
     /**
      * Asks to be told when the lease may have changed. It is a hint that saves time: notices may be missing, late or

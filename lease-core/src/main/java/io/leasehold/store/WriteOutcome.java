@@ -6,6 +6,6 @@ public enum WriteOutcome {
     CONFIRMED,
     /** The lease belongs to another: a higher epoch, or contents other than expected. The record counts for nothing. */
     SUPERSEDED,
-    /** The record was written, but the look after it failed or did not show it: no one may rely on it. */
+    /** The record was written, but a read before or after it failed, or the latter did not show it: no one may rely on it. */
     UNVERIFIED
 }

@@ -72,7 +72,12 @@ class OperationOrderTest {
         assertThat(store.replace(own, renewed(renewed(claim("a", 1))))).isEqualTo(WriteOutcome.CONFIRMED);
         assertThat(files.trace())
                 .containsExactly(
-                        "READ term-1.json", "CREATE .1.tmp", "MOVE term-1.json", "LIST lease", "READ marker.json");
+                        "LIST lease",
+                        "READ term-1.json",
+                        "CREATE .1.tmp",
+                        "MOVE term-1.json",
+                        "LIST lease",
+                        "READ marker.json");
     }
 
     @Test
