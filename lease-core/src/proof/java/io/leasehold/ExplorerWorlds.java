@@ -69,7 +69,7 @@ final class ExplorerWorlds {
                         .withoutState()
                         .lasting(6)
                         .after("A", "B", "tick", "A until MOVE /lease/term-1.json", "A LOSES_ITS_REPLY", "A", "B")
-                        .after("tick", "A until READ /lease/term-1.json", "A FAILS", "A FAILS", "B"),
+                        .after("tick", "A until READ /lease/term-1.json", "A FAILS", "A", "B"),
                 ExplorerWorld.of("three processes, different ttls, a renew is slow", 4, 1, 1)
                         .lasting(5)
                         .after("A", "B", "tick", "tick", "tick", "A until MOVE /lease/term-1.json", "tick"),

@@ -40,7 +40,7 @@ class ContestedLeaseTest {
     @Test
     void anOwnFileThatWasDeletedIsWrittenAgain() {
         directory.delete(directory.file(1));
-        holder.pass(RENEW);
+        holder.pass(RENEW.plus(RETRY));
         assertThat(directory.read(1)).contains("\"holder\":\"holder\"");
         assertThat(holder.status().sinceConfirmed()).isZero();
         assertThat(holder.calls).containsExactly("acquired 1");
@@ -49,7 +49,7 @@ class ContestedLeaseTest {
     @Test
     void anOwnFileThatWasGarbledIsWrittenAgain() {
         directory.write(1, "not json");
-        holder.pass(RENEW);
+        holder.pass(RENEW.plus(RETRY));
         assertThat(directory.read(1)).contains("\"holder\":\"holder\"");
         assertThat(holder.calls).containsExactly("acquired 1");
     }

@@ -85,10 +85,12 @@ class HungStoreTest {
             assertThat(term.isHeld()).isFalse();
             assertThat(lease.isHeld()).isFalse();
             assertThat(lease.status().remaining()).isZero();
+            await().until(() -> lease.status().unverifiedStreak() == 1);
 
             call.hook(store, () -> {});
             gate.open();
             standByForATtl(lease);
+            assertThat(lease.status().unverifiedRenews()).isOne();
             await().until(() -> recorder.calls.contains("acquired 2"));
             assertThat(recorder.calls).containsExactly("acquired 1", "surrendered 1 EXPIRED", "acquired 2");
             assertThat(lease.requireEpoch()).isEqualTo(2);

@@ -183,7 +183,7 @@ class LeaseObserverTest {
         holder.store.write = FaultyLeaseStore.Write.CANNOT_BE_CONFIRMED;
         holder.pass(RENEW);
         holder.store.write = FaultyLeaseStore.Write.PASSES;
-        holder.pass(RENEW);
+        holder.pass(Duration.ofNanos(holder.election.step()));
         holder.store.write = FaultyLeaseStore.Write.FAILS;
         holder.pass(RENEW);
         assertThat(observer.take())

@@ -102,12 +102,12 @@ class UnconfirmedHolderTest {
     @Test
     void aRenewWhoseListingFailsIsCountedAsUnverified() {
         holder.store.write = FaultyLeaseStore.Write.CANNOT_BE_CONFIRMED;
-        holder.pass(RENEW.plus(RETRY));
+        holder.pass(RENEW);
         assertThat(holder.isHeld()).isTrue();
         assertThat(holder.status().unverifiedRenews()).isEqualTo(1);
         assertThat(holder.status().unverifiedStreak()).isEqualTo(1);
         assertThat(holder.counters.counts().renewals()).containsEntry(RenewOutcome.UNVERIFIED, 1L);
-        holder.pass(RENEW.plus(RETRY));
+        holder.pass(RETRY);
         assertThat(holder.status().unverifiedStreak()).isEqualTo(2);
         assertThat(warnings()).isEqualTo(1);
 
@@ -124,7 +124,6 @@ class UnconfirmedHolderTest {
         }
         holder.pass(RENEW);
         holder.store.readsFail = true;
-        holder.store.write = FaultyLeaseStore.Write.CANNOT_BE_CONFIRMED;
         int writes = holder.store.writes;
         String standby = claim(6, "standby");
         String own = Files.readString(file(5));
@@ -179,7 +178,6 @@ class UnconfirmedHolderTest {
     void aWallClockThatIsSetBackDoesNotProlongTheTerm() {
         clock.advanceWall(Duration.ofHours(-1));
         holder.store.readsFail = true;
-        holder.store.write = FaultyLeaseStore.Write.FAILS;
         holder.pass(TTL);
         assertThat(holder.isHeld()).isFalse();
     }

@@ -1,5 +1,8 @@
 package io.leasehold.file;
 
+import io.leasehold.file.EpochDirectory.Kind;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * The file operations of one process, of which any can fail, lose its answer, be cut short by the end of the process, or
  * have something happen before or after it. It records what was called, in order.
  */
-final class FaultyFiles implements FileOperations {
+public final class FaultyFiles implements FileOperations {
     /** What can be called. */
-    enum Operation {
+    public enum Operation {
         LIST,
         READ,
         CREATE,
@@ -27,7 +30,7 @@ final class FaultyFiles implements FileOperations {
     }
 
     /** What becomes of a call that a fault applies to. */
-    enum Fault {
+    public enum Fault {
         /** It does not happen, and an exception says that it failed. */
         FAILS,
         /** It happens, and an exception says that it failed. */
@@ -39,7 +42,7 @@ final class FaultyFiles implements FileOperations {
     }
 
     /** One call: its number from 0, and the last component of the path that it changes or looks at. */
-    record Call(int number, Operation operation, String name) {
+    public record Call(int number, Operation operation, String name) {
         /** Temporary files without their random part. */
         private static String plain(Path path) {
             return String.valueOf(path.getFileName()).replaceFirst("\\.[0-9a-f-]{36}\\.tmp$", ".tmp");
@@ -52,7 +55,7 @@ final class FaultyFiles implements FileOperations {
     }
 
     /** Something that another process does meanwhile. */
-    interface Hook {
+    public interface Hook {
         void run() throws Exception;
     }
 
@@ -87,13 +90,36 @@ final class FaultyFiles implements FileOperations {
     private final List<Rule> rules = new ArrayList<>();
     private final List<Event> events = new ArrayList<>();
     private boolean crashed;
+    private boolean identityFails;
 
     FaultyFiles(FileOperations files) {
         this.files = files;
     }
 
+    /** The operations of the real file system. */
+    public static FaultyFiles real() {
+        return TestDirectory.files();
+    }
+
+    /** The lease "orders" on these operations, assembled as {@link FileStores} does. */
+    public LeaseStore leaseStore(Path path) {
+        return new FileLeaseStore(
+                FileStores.directory(path, Kind.LEASE, "orders", FileStores.Options.DEFAULTS, this), true);
+    }
+
+    /** The state of that lease. */
+    public StateStore stateStore(Path path) {
+        return new FileStateStore(
+                FileStores.directory(path, Kind.STATE, "orders", FileStores.Options.DEFAULTS, this), true);
+    }
+
+    /** Fails every request for a directory's inode, until it is healed. */
+    public void failIdentity() {
+        identityFails = true;
+    }
+
     /** The calls so far. */
-    List<Call> calls() {
+    public List<Call> calls() {
         return List.copyOf(calls);
     }
 
@@ -103,12 +129,12 @@ final class FaultyFiles implements FileOperations {
     }
 
     /** Forgets the calls so far, and begins to count again. */
-    void forgetCalls() {
+    public void forgetCalls() {
         calls.clear();
     }
 
     /** Applies a fault to every call that matches, until it is healed. */
-    void inject(Predicate<Call> matching, Fault fault) {
+    public void inject(Predicate<Call> matching, Fault fault) {
         rules.add(new Rule(matching, fault));
     }
 
@@ -118,12 +144,13 @@ final class FaultyFiles implements FileOperations {
     }
 
     /** Applies no fault any more. */
-    void heal() {
+    public void heal() {
         rules.clear();
+        identityFails = false;
     }
 
     /** Has something happen once, before the first call that matches. */
-    void before(Predicate<Call> matching, Hook hook) {
+    public void before(Predicate<Call> matching, Hook hook) {
         events.add(new Event(matching, true, true, hook));
     }
 
@@ -133,7 +160,7 @@ final class FaultyFiles implements FileOperations {
     }
 
     /** Has something happen every time, before a call that matches. */
-    void beforeEach(Predicate<Call> matching, Hook hook) {
+    public void beforeEach(Predicate<Call> matching, Hook hook) {
         events.add(new Event(matching, true, false, hook));
     }
 
@@ -143,12 +170,12 @@ final class FaultyFiles implements FileOperations {
     }
 
     /** The calls of an operation on a name. */
-    static Predicate<Call> calls(Operation operation, String name) {
+    public static Predicate<Call> calls(Operation operation, String name) {
         return call -> call.operation == operation && call.name.equals(name);
     }
 
     /** The calls of an operation. */
-    static Predicate<Call> calls(Operation operation) {
+    public static Predicate<Call> calls(Operation operation) {
         return call -> call.operation == operation;
     }
 
@@ -191,6 +218,9 @@ final class FaultyFiles implements FileOperations {
 
     @Override
     public long identity(Path directory) throws IOException {
+        if (identityFails) {
+            throw new IOException("injected: no attributes");
+        }
         return files.identity(directory);
     }
 

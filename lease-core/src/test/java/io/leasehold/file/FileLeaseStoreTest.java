@@ -4,6 +4,7 @@ import io.leasehold.store.GarbledLeaseContract;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreContract;
 import io.leasehold.store.LeaseStoreRaceContract;
+import io.leasehold.store.WriteOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Nested;
@@ -43,6 +44,11 @@ class FileLeaseStoreTest {
         @Override
         protected LeaseStore newHandle() {
             return open();
+        }
+
+        @Override
+        protected WriteOutcome outcomeOfARepair() {
+            return WriteOutcome.UNVERIFIED;
         }
 
         @Override

@@ -68,8 +68,14 @@ public abstract class GarbledLeaseContract {
     void aHolderWritesItsGarbledRecordAnew() throws Exception {
         LeaseSnapshot own = store.read();
         garble(7, "not json");
-        assertThat(store.replace(own, renewed(held))).isEqualTo(WriteOutcome.CONFIRMED);
+        assertThat(store.replace(own, renewed(held))).isEqualTo(outcomeOfARepair());
         assertThat(newHandle().read().record()).isEqualTo(renewed(held));
+        assertThat(store.replace(own, renewed(renewed(held)))).isEqualTo(WriteOutcome.CONFIRMED);
+    }
+
+    /** Only a conditional write can confirm a renewal that replaces damaged contents. */
+    protected WriteOutcome outcomeOfARepair() {
+        return WriteOutcome.CONFIRMED;
     }
 
     @Test

@@ -1,0 +1,112 @@
+package io.leasehold;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.argumentSet;
+import static org.junit.platform.commons.support.ReflectionSupport.invokeMethod;
+import static org.junit.platform.commons.support.ReflectionSupport.newInstance;
+
+import io.leasehold.MutantSource.Edit;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Removes each rule for unverified renewals from the source. Its test in {@link UnverifiedRenewalTest} then has to fail. */
+@Tag("proof")
+class RenewalMutantsTest {
+    private static final String HOLDING = "Holding.java";
+    private static final String STORE = "file/FileLeaseStore.java";
+    private static final String DEADLINE_CHECK = "if (!lease.isHeld()) { renewal.note";
+
+    @TempDir
+    Path output;
+
+    private static Arguments mutant(String test, String file, String shipped, String changed) {
+        return argumentSet(test, test, new Edit(file, shipped, changed));
+    }
+
+    static List<Arguments> mutants() {
+        return List.of(
+                mutant(
+                        "rule1AReadErrorNeverConfirms",
+                        "store/PreparedWrite.java",
+                        "finding == Finding.UNREADABLE",
+                        "false"),
+                mutant(
+                        "rule2AReadThatFailsPastTheTtlEndsTheTermWithoutAPause",
+                        HOLDING,
+                        DEADLINE_CHECK,
+                        "if (verifyRead && !lease.isHeld()) { renewal.note"),
+                mutant(
+                        "rule2AReadPastTheTtlIsNotFollowedByARelease",
+                        HOLDING,
+                        "read != null && lease.untilDeadlineNs() <= 0",
+                        "false"),
+                mutant("rule3AFailedReadIsRepeatedAfterAPause", HOLDING, "+ context.retryNs();", ";"),
+                mutant(
+                        "rule3AVerifyReadThatFailsPastTheTtlEndsTheTerm",
+                        HOLDING,
+                        DEADLINE_CHECK,
+                        "if (!verifyRead && !lease.isHeld()) { renewal.note"),
+                mutant(
+                        "rule4TwoFailedReadsWithinTheTtlStillRenewWarnAndCount",
+                        HOLDING,
+                        "!verifyRead && isInconclusive(read)",
+                        "isInconclusive(read)"),
+                mutant("rule4TheLeaderRenewsEvenIfEveryReadFails", STORE, "identity != knownIdentity", "true"),
+                mutant("rule4NeverWritesIntoAnotherDirectory", STORE, "identity != knownIdentity", "false"),
+                mutant(
+                        "rule5ALeaderThatCannotReadLeavesItsSuccessorAlone",
+                        HOLDING,
+                        DEADLINE_CHECK,
+                        "if (!lease.isHeld()) { read.write(nextRecord(begun)); renewal.note"),
+                mutant(
+                        "rule6ALeaderFrozenPastTheTtlStepsDownInItsFirstStep",
+                        HOLDING,
+                        "if (!lease.isHeld()) { return ended(); }",
+                        ""),
+                mutant(
+                        "rule7AVerifyReadAfterAFailedReadShowsAHigherEpoch",
+                        "file/OwnTermRead.java",
+                        "> own.epoch()",
+                        "< 0"),
+                mutant(
+                        "rule7AVerifyReadAfterAnEmptyReadShowsAnotherClaim",
+                        HOLDING,
+                        "|| read.finding() == Finding.NONE",
+                        ""),
+                mutant(
+                        "rule8AStandbyThatCannotReadNeverGuesses",
+                        STORE,
+                        "byte[] contents = directory.read(highest, FILE_LIMIT);",
+                        "byte[] contents = {}; try { contents = directory.read(highest, FILE_LIMIT); } catch (IOException e) {}"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("mutants")
+    void theTestOfARuleFailsWithoutIt(String name, Edit edit) throws Exception {
+        try (URLClassLoader loader = MutantSource.load(List.of(edit), output)) {
+            Class<?> type = loader.loadClass(UnverifiedRenewalTest.class.getName());
+            Object instance = newInstance(type);
+            invokeMethod(type.getDeclaredMethod("lead", Path.class), instance, output);
+            Method test = type.getDeclaredMethod(name);
+            assertThatThrownBy(() -> invokeMethod(test, instance)).isInstanceOf(AssertionError.class);
+        }
+    }
+
+    @Test
+    void theTestOfRule8FailsWithoutTheParagraphOnTheCap() throws IOException {
+        String mutant = Files.readString(Path.of("src/main/java/io/leasehold/package-info.java"))
+                .replaceFirst("(?s)<p>That preference.*?<p>", "<p>");
+        assertThatThrownBy(() -> UnverifiedRenewalTest.assertExplainsTheCap(mutant))
+                .isInstanceOf(AssertionError.class);
+    }
+}
