@@ -3,7 +3,6 @@ package io.leasehold;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 import static org.junit.platform.commons.support.ReflectionSupport.invokeMethod;
-import static org.junit.platform.commons.support.ReflectionSupport.newInstance;
 
 import io.leasehold.MutantSource.Edit;
 import java.io.IOException;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Removes each rule for unverified renewals from the source. Its test in {@link UnverifiedRenewalTest} then has to fail. */
 @Tag("proof")
@@ -95,7 +95,7 @@ class RenewalMutantsTest {
     void theTestOfARuleFailsWithoutIt(String name, Edit edit) throws Exception {
         try (URLClassLoader loader = MutantSource.load(List.of(edit), output)) {
             Class<?> type = loader.loadClass(UnverifiedRenewalTest.class.getName());
-            Object instance = newInstance(type);
+            Object instance = ReflectionSupport.newInstance(type);
             invokeMethod(type.getDeclaredMethod("lead", Path.class), instance, output);
             Method test = type.getDeclaredMethod(name);
             assertThatThrownBy(() -> invokeMethod(test, instance)).isInstanceOf(AssertionError.class);
