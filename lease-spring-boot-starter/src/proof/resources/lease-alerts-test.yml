@@ -124,6 +124,31 @@ tests:
       - { expr: *firing, eval_time: 8m, exp_samples: *renewals }
       - { expr: *firing, eval_time: 20m }
 
+  - name: Two renewals are unverified between scrapes on a, only one on b, and c restarts with an old count
+    interval: 1m
+    input_series:
+      - { series: 'lease_renew_unverified{name="orders",instance="a"}', values: '0x11 2x30' }
+      - { series: 'lease_renew_unverified{name="orders",instance="b"}', values: '4x11 5x30' }
+      - { series: 'lease_renew_unverified{name="orders",instance="c"}', values: '9x11 0x30' }
+      - { series: 'lease_renew_unverified_streak{name="orders",instance="a"}', values: '0x42' }
+      - { series: 'lease_renew_unverified_streak{name="orders",instance="b"}', values: '0x11 1 0x29' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 11m }
+      - expr: *firing
+        eval_time: 12m
+        exp_samples: &unverified
+          - { labels: '{alertname="LeaseRenewalsUnverified",name="orders",instance="a"}', value: 1 }
+      - { expr: *firing, eval_time: 23m }
+
+  - name: A streak of unverified renewals began before the first scrape, and ends after 15 minutes
+    interval: 1m
+    input_series:
+      - { series: 'lease_renew_unverified{name="orders",instance="a"}', values: '3x30' }
+      - { series: 'lease_renew_unverified_streak{name="orders",instance="a"}', values: '3x14 0x15' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 14m, exp_samples: *unverified }
+      - { expr: *firing, eval_time: 16m }
+
   - name: A replaced leader tries to commit
     interval: 1m
     input_series:

@@ -45,6 +45,17 @@ groups:
           look_at: The instance's log, the lease's store and the network, and long pauses of the process.
           action: Repair the store, or remove the cause of the pauses. A longer lease.ttl survives both.
 
+      # The gauge falls only at a restart, so increase() applies. It also finds outages between two scrapes. The streak covers
+      # an outage that began before the first scrape.
+      - alert: LeaseRenewalsUnverified
+        expr: increase(lease_renew_unverified[10m]) >= 2 or lease_renew_unverified_streak >= 2
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} could not confirm several renewals of the lease {{ $labels.name }}.'
+          look_at: The instance's log, which names the failure. While lease_renew_unverified_streak is above 0, it continues.
+          action: Repair the store or the connection to it. A leader that can't confirm a renewal steps down within the ttl.
+
       - alert: LeaseCommitsFail
         expr: increase(lease_commits_total{outcome!="acknowledged"}[10m]) > 0
         labels:

@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.file.FileStores;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.spring.ActuatorTest.Application;
 import io.leasehold.store.LeaseRecord;
@@ -150,6 +151,34 @@ class LeasePageTest {
             browser.open("http://localhost:" + leader.port() + "/actuator/lease/ui");
             await().untilAsserted(() -> assertThat(browser.text()).contains("orders is led by " + HOSTILE));
             assertThat(browser.run("return document.images.length").asInt()).isZero();
+        }
+    }
+
+    @Test
+    void thePageShowsUnconfirmedRenewalsAndTheirStreak() throws Exception {
+        Path lease = directory.resolve("lease");
+        Path moved = directory.resolve("moved");
+        try (Browser browser = new Browser(directory);
+                Application leader = new Application(
+                        FileStores.lease(lease, "orders", FileStores.Options.DEFAULTS),
+                        WEB_ONLY,
+                        "lease.ttl=1h",
+                        "lease.renew-interval=500ms",
+                        "management.endpoints.web.exposure.include=lease")) {
+            await().until(leader.lease()::isHeld);
+            Files.move(lease, moved);
+            browser.open("http://localhost:" + leader.port() + "/actuator/lease/ui");
+            await().untilAsserted(
+                            () -> assertThat(browser.text())
+                                    .containsPattern(
+                                            "(?i)Unconfirmed renewals\\s+(\\d+)\\s+By this instance, since its start; now \\1 in a row"));
+
+            Files.move(moved, lease);
+
+            await().untilAsserted(() -> assertThat(browser.text())
+                    .containsPattern("(?i)Unconfirmed renewals\\s+"
+                            + leader.lease().status().unverifiedRenews() + "\\s")
+                    .doesNotContain("in a row"));
         }
     }
 

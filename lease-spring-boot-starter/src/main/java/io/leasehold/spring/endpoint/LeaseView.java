@@ -2,7 +2,6 @@ package io.leasehold.spring.endpoint;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseCounts.CommitOutcome;
-import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.spring.LeaderLifecycle;
@@ -26,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param instances how each instance stands, by its holder id: {@code leads}, {@code ready}, or why it couldn't take over; null
  *     if the instances don't know each other
  * @param unconfirmedRenewals renewals by this instance that couldn't be confirmed, since its start
+ * @param unconfirmedStreak how many of them there were in a row until now
  * @param refusedCommits commits by this instance that were refused because another leader had taken over
  * @param terms the last terms, newest last
  */
@@ -36,6 +36,7 @@ record LeaseView(
         Instance instance,
         @Nullable Map<String, String> instances,
         long unconfirmedRenewals,
+        long unconfirmedStreak,
         long refusedCommits,
         Listeners listeners,
         List<Term> terms) {
@@ -74,14 +75,14 @@ record LeaseView(
     static LeaseView of(LeaderLifecycle lifecycle, @Nullable LeaseInstances known, Instant now) {
         LeaderLease lease = lifecycle.lease();
         LeaseStatus status = lease.status();
-        Map<RenewOutcome, Long> renewals = lease.counts().renewals();
         return new LeaseView(
                 lease.settings().name(),
                 lease.location(),
                 leader(status),
                 instance(status, now),
                 known == null ? null : instances(known.of(lease.settings().name()), leader(status)),
-                renewals.getOrDefault(RenewOutcome.UNVERIFIED, 0L) + renewals.getOrDefault(RenewOutcome.FAILED, 0L),
+                status.unverifiedRenews(),
+                status.unverifiedStreak(),
                 lease.counts().commits().getOrDefault(CommitOutcome.FENCED, 0L),
                 listeners(lifecycle.listeners()),
                 status.terms());

@@ -55,7 +55,9 @@ final class LeaseHealthIndicator extends AbstractHealthIndicator {
         builder.withDetail("name", lease.settings().name())
                 .withDetail("role", status.role())
                 .withDetail("epoch", status.epoch())
-                .withDetail("holder", status.holder());
+                .withDetail("holder", status.holder())
+                .withDetail("unconfirmedRenewals", status.unverifiedRenews())
+                .withDetail("unconfirmedStreak", status.unverifiedStreak());
         if (status.currentHolder() != null) {
             builder.withDetail("currentHolder", status.currentHolder());
         }
