@@ -30,7 +30,7 @@ public class SampleApplication {
         String[] options = args.length == 0 ? args : Arrays.copyOfRange(args, 1, args.length);
         switch (role) {
             case "demo" -> System.exit(Demo.run(options, SampleApplication.class, System.out));
-            case "backend", "publisher", "replica", "feeds" ->
+            case "backend", "publisher", "replica", "feeds", "faulty-files" ->
                 new SpringApplicationBuilder(SampleApplication.class)
                         .profiles(role)
                         .run(options);

@@ -64,6 +64,12 @@ class DemoIT {
         assertThat(figure(text, "orders stored twice")).as(text).isZero();
         assertThat(figure(text, "payments lost")).as(text).isZero();
         assertThat(text).contains("killed (SIGKILL)   ", "frozen (SIGSTOP)   ", "shut down   ");
+        assertThat(text)
+                .containsPattern("still leads; lease_renew_unverified rose from \\d+ to [1-9]\\d*: ok")
+                .containsPattern("has stepped down; lease_renew_unverified is [1-9]\\d*: ok")
+                .containsPattern("the claim on disk is still that of [FG], epoch \\d+: ok")
+                .containsPattern("[FG] is alive, reads again, and is back in the election")
+                .doesNotContain("FAILED");
         try (var left = Files.list(directory)) {
             assertThat(left).containsExactly(output);
         }

@@ -5,16 +5,14 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 
 /** The course of the demo: what is started, disturbed and ended. Used by one thread. */
 final class Acts {
-    private static final long POLL_MS = 20;
-
     private final Processes processes;
     private final Ledger ledger;
     private final Terminal terminal;
     private final DemoOptions options;
+    private final Poller poller;
     private final List<String> handOvers = new ArrayList<>();
 
     Acts(Processes processes, Ledger ledger, Terminal terminal, DemoOptions options) {
@@ -22,9 +20,10 @@ final class Acts {
         this.ledger = ledger;
         this.terminal = terminal;
         this.options = options;
+        this.poller = new Poller(processes, options.patience());
     }
 
-    /** Plays all acts, with the backend running; returns whether nothing was lost and nothing stored twice. */
+    /** Plays all acts, with the backend running; returns whether all checks passed. */
     boolean play() throws Exception {
         terminal.heading("Act 1: a publisher and the replicas A and B start");
         processes.start(Processes.PUBLISHER);
@@ -32,7 +31,7 @@ final class Acts {
             processes.start(replica);
             terminal.line(replica + " for Prometheus: " + processes.prometheusUrl(replica));
         }
-        until("one replica led and stored orders", () -> ledger.ordersOf(leader().epoch()) > 0);
+        poller.until("one replica led and stored orders", () -> ledger.ordersOf(leader().epoch()) > 0);
         terminal.line(leader() + ": leads");
         rest();
 
@@ -41,7 +40,7 @@ final class Acts {
         processes.kill(killed.replica());
         awaitSuccessor("killed (SIGKILL)", killed);
         processes.start(killed.replica());
-        until(killed.replica() + " was up again", () -> processes.isUp(killed.replica()));
+        poller.until(killed.replica() + " was up again", () -> processes.isUp(killed.replica()));
         rest();
 
         terminal.heading("Act 3: the leader is frozen (SIGSTOP) until past its ttl, and thawed (SIGCONT)");
@@ -58,6 +57,7 @@ final class Acts {
         awaitSuccessor("shut down", closed);
         rest();
         boolean good = end();
+        good &= new FailingReadsAct(processes, poller, terminal, options.ttl()).play();
         return shareFeeds() && good;
     }
 
@@ -79,7 +79,7 @@ final class Acts {
     }
 
     private void awaitReaders(Integer... feeds) throws Exception {
-        until(
+        poller.until(
                 "the feeds were shared " + List.of(feeds),
                 () -> List.copyOf(ledger.readers().values()).equals(List.of(feeds)));
         terminal.line("Feeds by instance: " + ledger.readers());
@@ -96,7 +96,7 @@ final class Acts {
 
     private void awaitSuccessor(String disturbance, Leader old) throws Exception {
         long beganNs = System.nanoTime();
-        until("another replica led and stored orders", () -> hasSuccessor(old));
+        poller.until("another replica led and stored orders", () -> hasSuccessor(old));
         double seconds = (System.nanoTime() - beganNs) / 1e9;
         terminal.line(old + ": was " + disturbance);
         terminal.line(leader() + ": leads, and has stored the next order");
@@ -105,7 +105,7 @@ final class Acts {
 
     private void rest() throws Exception {
         long untilNs = System.nanoTime() + options.calm().toNanos();
-        until("some time had passed", () -> System.nanoTime() - untilNs > 0);
+        poller.until("some time had passed", () -> System.nanoTime() - untilNs > 0);
         terminal.line("published " + ledger.published() + ", stored " + ledger.orders());
     }
 
@@ -113,7 +113,7 @@ final class Acts {
     private boolean end() throws Exception {
         terminal.heading("End: the leader catches up");
         long published = ledger.published();
-        until("everything that was published was stored", () -> lost(published) == 0);
+        poller.until("everything that was published was stored", () -> lost(published) == 0);
         terminal.heading("Result");
         row("orders published", published);
         row("orders lost", ledger.lost("orders", published));
@@ -134,26 +134,5 @@ final class Acts {
 
     private void row(String name, long figure) {
         terminal.plain(String.format(Locale.ROOT, "  %-20s %d", name, figure));
-    }
-
-    private void until(String what, Callable<Boolean> condition) throws Exception {
-        long beganNs = System.nanoTime();
-        while (!holds(condition)) {
-            processes.requireAlive();
-            if (System.nanoTime() - beganNs > options.patience().toNanos()) {
-                throw new IllegalStateException(
-                        "Waited " + options.patience().toSeconds() + " s in vain until " + what);
-            }
-            Thread.sleep(POLL_MS);
-        }
-    }
-
-    /** Before the first replica is up, there are no tables. */
-    private static boolean holds(Callable<Boolean> condition) throws Exception {
-        try {
-            return condition.call();
-        } catch (SQLException e) {
-            return false;
-        }
     }
 }

@@ -41,7 +41,7 @@ public final class Demo {
      * @param args the options
      * @param application the main class, whose jar or class path the processes run with
      * @param out where to print
-     * @return the exit status: 0 when nothing was lost and nothing stored twice, 1 when something was, 2 when the
+     * @return the exit status: 0 when all checks passed, 1 when one failed, 2 when the
      *     demo could not be carried out
      */
     public static int run(String[] args, Class<?> application, PrintStream out) {

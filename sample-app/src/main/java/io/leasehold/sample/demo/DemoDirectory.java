@@ -29,6 +29,10 @@ record DemoDirectory(Path path) {
         return path.resolve("tmp");
     }
 
+    Path lease() {
+        return path.resolve("lease");
+    }
+
     Path log(String process) {
         return path.resolve(process + ".log");
     }

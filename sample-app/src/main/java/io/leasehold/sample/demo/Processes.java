@@ -26,6 +26,9 @@ final class Processes {
     /** The instances that share the feeds. */
     static final List<String> READERS = List.of("C", "D", "E");
 
+    /** The instances whose lease is in files, and whose reads can be made to fail. */
+    static final List<String> ON_FILES = List.of("F", "G");
+
     /** Small and quick to start, and without files that a killed process would leave behind. */
     private static final List<String> JVM_OPTIONS =
             List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
@@ -50,6 +53,16 @@ final class Processes {
     /** Starts the backend, the publisher or a replica. */
     void start(String name) {
         running.put(name, Child.start(name, command(name), directory.log(name)));
+    }
+
+    /** Starts the instances on files. Their ports are chosen only now, so that they are still free. */
+    void startOnFiles() throws IOException {
+        ports.putAll(freePorts(ON_FILES));
+        ON_FILES.forEach(this::start);
+    }
+
+    Path leaseDirectory() {
+        return directory.lease();
     }
 
     private Child get(String name) {
@@ -129,20 +142,24 @@ final class Processes {
     private List<String> command(String name) {
         boolean replica = REPLICAS.contains(name);
         boolean reader = READERS.contains(name);
+        boolean onFiles = ON_FILES.contains(name);
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(JVM_OPTIONS);
         command.add("-Djava.io.tmpdir=" + directory.temporary());
         command.addAll(code());
-        command.add(replica ? "replica" : reader ? "feeds" : name);
+        command.add(replica ? "replica" : reader ? "feeds" : onFiles ? "faulty-files" : name);
         command.add("--sample.child=true");
         command.add("--sample.broker-port=" + port(BACKEND));
         command.add("--sample.database-port=" + port(DATABASE_PORT));
         command.add("--sample.publish-every=" + options.publishEvery().toMillis() + "ms");
-        if (replica) {
+        if (onFiles) {
+            command.add("--lease.file.path=" + directory.lease());
+        }
+        if (replica || onFiles) {
             command.add("--server.port=" + port(name));
         }
-        if (replica || reader) {
+        if (replica || reader || onFiles) {
             command.add("--lease.holder-id=" + name);
             command.add("--lease.ttl=" + options.ttl().toMillis() + "ms");
         }
