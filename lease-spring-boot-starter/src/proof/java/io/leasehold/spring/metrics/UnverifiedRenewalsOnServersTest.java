@@ -46,6 +46,7 @@ class UnverifiedRenewalsOnServersTest {
                         "lease.store=jdbc",
                         "lease.jdbc.initialize-schema=always",
                         "spring.datasource.url=jdbc:postgresql://127.0.0.1:" + proxy.port() + "/outage",
+                        "spring.datasource.hikari.connection-timeout=3000",
                         "spring.datasource.username=postgres")) {
             application.verifyOutage(proxy::down, proxy::up);
         }
@@ -67,6 +68,7 @@ class UnverifiedRenewalsOnServersTest {
         Config config = new ConfigBuilder(Config.empty())
                 .withAutoConfigure(false)
                 .withMasterUrl("http://127.0.0.1:" + proxy.port())
+                .withRequestRetryBackoffLimit(0)
                 .withNamespace("test")
                 .build();
         return new KubernetesClientBuilder().withConfig(config).build();
