@@ -51,6 +51,8 @@ class LeaseHealthTest {
                             "holder",
                             "currentHolder",
                             "lastConfirmed",
+                            "unconfirmedRenewals",
+                            "unconfirmedStreak",
                             "listeners",
                             "confirmed")
                     .containsEntry("name", "orders")
@@ -78,7 +80,15 @@ class LeaseHealthTest {
             await().until(() -> standby.lease().status().currentHolder() != null);
             assertThat(health(standby).getStatus()).isEqualTo(Status.UP);
             assertThat(health(standby).getDetails())
-                    .containsOnlyKeys("name", "role", "epoch", "holder", "currentHolder", "listeners")
+                    .containsOnlyKeys(
+                            "name",
+                            "role",
+                            "epoch",
+                            "holder",
+                            "currentHolder",
+                            "unconfirmedRenewals",
+                            "unconfirmedStreak",
+                            "listeners")
                     .containsEntry("role", "standby")
                     .containsEntry("holder", standby.lease().status().holder())
                     .containsEntry("currentHolder", holder.lease().status().holder())
