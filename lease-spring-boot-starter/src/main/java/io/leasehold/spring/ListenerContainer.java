@@ -2,23 +2,20 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
-import java.lang.reflect.Modifier;
+import io.leasehold.spring.internal.Causes;
+import io.leasehold.state.StateFenceException;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.SmartLifecycle;
 
@@ -36,7 +33,6 @@ public class ListenerContainer {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);
     private static final Duration LONGEST_REFUSAL = Duration.ofSeconds(1);
     private static final long LOOK_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final Set<String> HANDLING = Set.of("onMessage", "onMessageBatch", "onAmqpMessage", "received");
 
     private final String name;
     private final SmartLifecycle lifecycle;
@@ -200,21 +196,7 @@ public class ListenerContainer {
      */
     @SuppressWarnings("unchecked")
     protected final <L> L guarded(L listener, Consumer<ProxyFactory> customizer) {
-        ProxyFactory factory =
-                new ProxyFactory(interfacesOf(listener.getClass()).distinct().toArray(Class<?>[]::new));
-        factory.setTarget(listener);
-        customizer.accept(factory);
-        factory.addAdvice(0, guard());
-        return (L) factory.getProxy(listener.getClass().getClassLoader());
-    }
-
-    /** Those that every proxy can have. */
-    private static Stream<Class<?>> interfacesOf(Class<?> type) {
-        Stream<Class<?>> above = Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                .flatMap(ListenerContainer::interfacesOf);
-        return type.isInterface() && !type.isSealed() && Modifier.isPublic(type.getModifiers())
-                ? Stream.concat(Stream.of(type), above)
-                : above;
+        return (L) new ListenerGuard(this).proxy(listener, customizer);
     }
 
     /**
@@ -223,7 +205,7 @@ public class ListenerContainer {
      * @return what to add as its first advice
      */
     protected final MethodInterceptor guard() {
-        return new Guard(this);
+        return new ListenerGuard(this);
     }
 
     /**
@@ -233,8 +215,7 @@ public class ListenerContainer {
      * @return false if it needs one
      */
     protected static boolean isGuarded(Object listener) {
-        return listener instanceof Advised proxy
-                && Stream.of(proxy.getAdvisors()).anyMatch(advisor -> advisor.getAdvice() instanceof Guard);
+        return ListenerGuard.isOn(listener);
     }
 
     /**
@@ -282,6 +263,21 @@ public class ListenerContainer {
     }
 
     /**
+     * Refuses a message whose listener has failed because the term has ended, by throwing what {@link #admit} throws. Returns
+     * for any other failure. To be called while the message still counts as being handled. The guard does this itself.
+     *
+     * @param failure what the listener has thrown
+     * @param arguments what the container has called the listener with
+     */
+    protected final void refuseIfTermEnded(Throwable failure, @Nullable Object... arguments) {
+        if (Causes.include(failure, NotHolderException.class) || Causes.include(failure, StateFenceException.class)) {
+            // No new term begins while a message is being handled, so this checks the term of the message.
+            admit(arguments);
+            leave();
+        }
+    }
+
+    /**
      * Counts a message as being handled until a future is complete, whatever thread that is on.
      *
      * @param handled the rest of the work; to be called between {@link #enter()} and {@link #leave()}
@@ -311,22 +307,5 @@ public class ListenerContainer {
         waitWhile(this::isRunning, LONGEST_REFUSAL);
         throw new NotHolderException(
                 "Listener " + name + " received a message while this process does not hold the lease");
-    }
-
-    /** Lets a listener handle messages while the lease is held. */
-    private record Guard(ListenerContainer container) implements MethodInterceptor {
-
-        @Override
-        public @Nullable Object invoke(MethodInvocation call) throws Throwable {
-            if (!HANDLING.contains(call.getMethod().getName())) {
-                return call.proceed();
-            }
-            container.admit(call.getArguments());
-            try {
-                return call.proceed();
-            } finally {
-                container.leave();
-            }
-        }
     }
 }

@@ -6,14 +6,21 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.kafka.annotation.KafkaHandler;
+import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.AcknowledgingConsumerAwareMessageListener;
@@ -21,6 +28,7 @@ import org.springframework.kafka.listener.AcknowledgingMessageListener;
 import org.springframework.kafka.listener.BatchAcknowledgingConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchConsumerAwareMessageListener;
 import org.springframework.kafka.listener.BatchMessageListener;
+import org.springframework.kafka.listener.CommonContainerStoppingErrorHandler;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ConsumerAwareMessageListener;
@@ -28,6 +36,7 @@ import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.GenericMessageListener;
 import org.springframework.kafka.listener.MessageListener;
+import org.springframework.kafka.listener.adapter.FilteringMessageListenerAdapter;
 import org.springframework.util.backoff.FixedBackOff;
 
 class KafkaTest extends ListenerContract {
@@ -83,6 +92,50 @@ class KafkaTest extends ListenerContract {
     @Test
     void aStartThatAlwaysFailsLeavesTheLeaseToAnother() {
         aStartThatAlwaysFailsLeavesTheLeaseToAnother(KafkaTest::takeTheListenerAway);
+    }
+
+    @Test
+    void aFailedContainerIsRestartedAndThenLeavesTheLease() {
+        aFailedContainerIsRestartedAndThenLeavesTheLease(
+                container -> ((AbstractMessageListenerContainer<?, ?>) container)
+                        .setCommonErrorHandler(new CommonContainerStoppingErrorHandler()));
+    }
+
+    @Test
+    void theContainerOfAListenerBeanFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Plain.class, OwnContainer.class);
+    }
+
+    @Test
+    void theContainerOfAHandlerMethodFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Handlers.class);
+    }
+
+    @Test
+    void aRecordThatOutlivesItsTermIsNotRecovered() {
+        List<Object> recovered = new CopyOnWriteArrayList<>();
+        CommonErrorHandler givesUpAtOnce =
+                new DefaultErrorHandler((record, failure) -> recovered.add(record), new FixedBackOff(0, 0));
+        aMessageThatOutlivesItsTermComesAgain(
+                LateWork.COMMIT, context -> context.registerBean(CommonErrorHandler.class, () -> givesUpAtOnce));
+        assertThat(recovered).isEmpty();
+    }
+
+    @Test
+    void anOffsetWaitsForTheReturnedFuture(CapturedOutput output) {
+        Asynchronous listener = new Asynchronous();
+        KAFKA.publish(destination() + "-own", "completes");
+        KAFKA.publish(destination() + "-own", "stays open");
+        ListeningReplica replica = startWith(context -> context.registerBean(Asynchronous.class, () -> listener));
+        await().until(() -> listener.begun.size() == 2);
+
+        replica.context().stop();
+        replica.context().start();
+        await().until(() -> listener.begun.size() > 2);
+        assertThat(listener.begun).containsExactly("completes", "stays open", "stays open");
+        assertThat(output)
+                .containsOnlyOnce("Listener own is asynchronous")
+                .doesNotContain("Listener orders is asynchronous");
     }
 
     private void refuseThenHandle(Consumer<GenericApplicationContext> customizer) {
@@ -191,6 +244,58 @@ class KafkaTest extends ListenerContract {
 
         private static void handleAll(List<ConsumerRecord<String, String>> records, Consumer<String> handler) {
             records.forEach(record -> handler.accept(record.value()));
+        }
+    }
+
+    static class Plain implements MessageListener<String, String> {
+        private final Inbox inbox;
+
+        Plain(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        @Override
+        public void onMessage(ConsumerRecord<String, String> record) {
+            inbox.texts.add(record.value());
+        }
+    }
+
+    static class OwnContainer {
+        @Bean
+        ConcurrentMessageListenerContainer<?, ?> own(
+                ConsumerFactory<?, ?> consumers,
+                ObjectProvider<Plain> listener,
+                @Value("${destination}-own") String source) {
+            ContainerProperties properties = new ContainerProperties(source);
+            properties.setGroupId(source);
+            properties.setMessageListener(new FilteringMessageListenerAdapter<>(listener.getObject(), record -> false));
+            return new ConcurrentMessageListenerContainer<>(consumers, properties);
+        }
+    }
+
+    @KafkaListener(id = "own", groupId = "${destination}-own", topics = "${destination}-own")
+    static class Handlers {
+        private final Inbox inbox;
+
+        Handlers(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        @KafkaHandler
+        public void receive(String text) {
+            inbox.texts.add(text);
+        }
+    }
+
+    static class Asynchronous {
+        private final List<String> begun = new CopyOnWriteArrayList<>();
+
+        @KafkaListener(id = "own", groupId = "${destination}-own", topics = "${destination}-own")
+        CompletableFuture<Void> receive(String text) {
+            begun.add(text);
+            return text.equals("completes") ? CompletableFuture.completedFuture(null) : new CompletableFuture<>();
         }
     }
 }

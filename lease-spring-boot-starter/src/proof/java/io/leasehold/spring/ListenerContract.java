@@ -4,16 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
 import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.TestClock;
 import io.leasehold.spring.ListenersStatus.Stage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,8 +30,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.annotation.Order;
 
 /**
  * What the container of every listener technology keeps to, with a real broker and two applications that share a lease.
@@ -43,6 +52,9 @@ abstract class ListenerContract {
     private int destinations;
     private int published;
     private boolean workOutlivesItsTerm;
+    /** A concurrent message can then be admitted just before the term ends. */
+    private boolean clockJumps;
+
     private CountDownLatch proceed = new CountDownLatch(1);
 
     @TempDir
@@ -67,6 +79,7 @@ abstract class ListenerContract {
 
         destinations++;
         workOutlivesItsTerm = false;
+        clockJumps = false;
         proceed = new CountDownLatch(1);
     }
 
@@ -77,7 +90,7 @@ abstract class ListenerContract {
         try {
             for (ListeningReplica replica : replicas) {
                 assertThat(replica.container().isRunning()).isFalse();
-                assertThat(replica.received().messages()).allMatch(ListeningReplica.Handled::held);
+                assertThat(replica.received().messages()).allMatch(message -> message.held() || clockJumps);
             }
             if (!workOutlivesItsTerm) {
                 assertThatTermsDoNotOverlap();
@@ -253,6 +266,147 @@ abstract class ListenerContract {
     @Test
     void aMessageThatReachesAStandbyIsNotHandledAndComesAgain(CapturedOutput output) {
         aRefusedMessageComesAgain(output);
+    }
+
+    @Test
+    void aContainerThatTheApplicationStopsStaysStoppedWithAWarning(CapturedOutput output) {
+        ListeningReplica leader = startLeader();
+        awaitStarted(leader);
+        leader.container().stop();
+        await().until(() -> output.getAll().contains("on-listener-stop"));
+        assertThat(leader.container().isRunning()).isFalse();
+        assertThat(leader.listeners().startFailures()).isZero();
+        assertThat(leader.lease().isHeld()).isTrue();
+    }
+
+    @Test
+    void aContainerThatTheApplicationStopsHandsOverIfConfigured() {
+        ListeningReplica leader = startLeader("lease.on-listener-stop=step-down");
+        ListeningReplica standby = start(ListenerContract::finish);
+        awaitStarted(leader);
+        leader.container().stop();
+        await().until(standby.lease()::isHeld);
+        handleOneMore(standby);
+    }
+
+    @Test
+    void aLazyListenerIsHeldBackFromTheStart() {
+        ListeningReplica standby;
+        try (LeaderLease other = holdElsewhere()) {
+            standby = start(ListenerContract::finish, "spring.main.lazy-initialization=true");
+            assertThat(standby.container().isRunning()).isFalse();
+            assertThat(standby.listeners().stopped()).isNotEmpty();
+        }
+        handleOneMore(standby);
+    }
+
+    @Test
+    void aFailingListenerOfLeadershipLostLetsTheOthersRunAndPreventsTheRelease(CapturedOutput output) {
+        TestClock clock = TestClock.running();
+        LossListeners listeners = new LossListeners();
+        ListeningReplica leader = startWith(context -> {
+            clock.applyTo(context);
+            context.registerBean(LossListeners.class, () -> listeners);
+        });
+        awaitStarted(leader);
+        Path term = termOf(leader);
+
+        leader.lease().stepDown();
+        await().until(() -> listeners.secondRan && output.getAll().contains("expires instead of being released"));
+        clock.advance(Duration.ofHours(2));
+        leader.close();
+        assertThat(term).content().doesNotContain("\"released\":true");
+    }
+
+    @Test
+    void aMessageThatOutlivesItsTermIsNotAcknowledged() {
+        aMessageThatOutlivesItsTermComesAgain(LateWork.CALL, context -> {});
+    }
+
+    /** The first message is frozen past the deadline, and then does something that needs the lease. */
+    final void aMessageThatOutlivesItsTermComesAgain(
+            LateWork late, Consumer<GenericApplicationContext> customizer, String... properties) {
+        TestClock clock = TestClock.running();
+        clockJumps = true;
+        CompletableFuture<String> first = new CompletableFuture<>();
+        CompletableFuture<ApplicationContext> started = new CompletableFuture<>();
+        ListeningReplica replica = start(
+                (lease, text) -> {
+                    if (first.complete(text)) {
+                        waitFor(proceed);
+                        late.run(started.join(), clock);
+                    }
+                },
+                customizer.andThen(clock::applyTo).andThen(context -> context.registerBean(LateWork.Service.class)),
+                properties);
+        started.complete(replica.context());
+        beginOneMore(replica);
+        await().until(first::isDone);
+        ListeningReplica.Handled frozen = replica.received().messages().stream()
+                .filter(message -> message.text().equals(first.join()))
+                .findFirst()
+                .orElseThrow();
+        Lease term = replica.lease().current().orElseThrow();
+
+        proceed.countDown();
+        await().until(() -> !term.isHeld());
+        clock.advanceUntil(replica.lease()::isHeld);
+        assertThat(frozen.doneNs()).as("end of the frozen listener call").isNull();
+        if (technology.keepsMessages()) {
+            await().until(() -> replica.received().done().contains(frozen.text()));
+        }
+    }
+
+    /** For a container that can be configured to give up when its listener throws {@link Fatal}. */
+    final void aFailedContainerIsRestartedAndThenLeavesTheLease(Consumer<SmartLifecycle> makeFragile) {
+        AtomicBoolean broken = new AtomicBoolean(true);
+        ListeningReplica leader;
+        try (LeaderLease other = holdElsewhere()) {
+            leader = start(
+                    (lease, text) -> {
+                        if (broken.get()) {
+                            throw new Fatal();
+                        }
+                    },
+                    "lease.start-attempts=3");
+            makeFragile.accept(leader.container());
+        }
+        await().until(leader.lease()::isHeld);
+        ListeningReplica standby = start(ListenerContract::finish);
+        // A failed call has no end that the check for overlaps could use.
+        workOutlivesItsTerm = true;
+        await().pollInterval(PUBLISH_INTERVAL).until(() -> {
+            publishOneMore();
+            return standby.lease().isHeld();
+        });
+        assertThat(leader.listeners().startFailures()).isEqualTo(3);
+        assertThat(leader.received().begun()).hasSizeGreaterThanOrEqualTo(3);
+        handleOneMore(standby);
+
+        broken.set(false);
+        standby.close();
+        handleOneMore(leader);
+    }
+
+    /** For beans that listen to {@code ${destination}-own} in a container "own", with {@link LeaderOnly} on a method. */
+    final void theContainerOfAnAnnotatedMethodFollows(Class<?>... beans) {
+        Inbox inbox = new Inbox();
+        technology.publish(destination() + "-own", "waiting");
+        try (LeaderLease other = holdElsewhere()) {
+            ListeningReplica standby = startWith(
+                    context -> {
+                        context.registerBean(Inbox.class, () -> inbox);
+                        Stream.of(beans).forEach(bean -> context.registerBean(bean));
+                    },
+                    "lease.listeners=orders");
+            assertThat(standby.listeners().stopped()).contains("own");
+            assertThat(standby.refused()).isZero();
+        }
+        await().until(() -> inbox.texts.contains("waiting"));
+    }
+
+    static void awaitStarted(ListeningReplica replica) {
+        await().until(() -> replica.listeners().stage() == Stage.STARTED);
     }
 
     /** Also with properties of one technology that decide on what becomes of a refused message. */
@@ -432,6 +586,32 @@ abstract class ListenerContract {
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    static final class Fatal extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    static final class Inbox {
+        final List<String> texts = new CopyOnWriteArrayList<>();
+    }
+
+    static final class LossListeners {
+        private volatile boolean secondRan;
+
+        @Order(1)
+        @EventListener(LeadershipLost.class)
+        void first() {
+            if (!secondRan) {
+                throw new IllegalStateException("can't stop");
+            }
+        }
+
+        @Order(2)
+        @EventListener(LeadershipLost.class)
+        void second() {
+            secondRan = true;
         }
     }
 }

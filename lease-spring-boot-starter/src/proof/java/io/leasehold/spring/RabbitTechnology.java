@@ -1,10 +1,13 @@
 package io.leasehold.spring;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.annotation.RabbitListenerConfigurer;
 import org.springframework.amqp.rabbit.config.ContainerCustomizer;
+import org.springframework.amqp.rabbit.config.SimpleRabbitListenerEndpoint;
 import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
@@ -59,7 +62,17 @@ final class RabbitTechnology implements ListenerTechnology {
         context.registerBean(
                 Queue.class, () -> new Queue(context.getEnvironment().getRequiredProperty("destination")));
         context.registerBean(ShortWaits.class);
-        context.registerBean(Orders.class, () -> new Orders(handler));
+        if (context.getEnvironment().containsProperty("plain-listener")) {
+            SimpleRabbitListenerEndpoint endpoint = new SimpleRabbitListenerEndpoint();
+            endpoint.setId("orders");
+            endpoint.setQueueNames(context.getEnvironment().getRequiredProperty("destination"));
+            endpoint.setMessageListener(
+                    message -> handler.accept(new String(message.getBody(), StandardCharsets.UTF_8)));
+            context.registerBean(
+                    RabbitListenerConfigurer.class, () -> registrar -> registrar.registerEndpoint(endpoint));
+        } else {
+            context.registerBean(Orders.class, () -> new Orders(handler));
+        }
     }
 
     @Override

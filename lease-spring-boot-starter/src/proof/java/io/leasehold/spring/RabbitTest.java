@@ -4,23 +4,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.core.AmqpAdmin;
 import org.springframework.amqp.core.BatchMessageListener;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageListener;
+import org.springframework.amqp.listener.FatalListenerExecutionException;
+import org.springframework.amqp.rabbit.annotation.RabbitHandler;
+import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareBatchMessageListener;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
 
 class RabbitTest extends ListenerContract {
     private static final RabbitTechnology RABBIT = new RabbitTechnology("simple");
@@ -104,6 +113,61 @@ class RabbitTest extends ListenerContract {
         aStartThatAlwaysFailsLeavesTheLeaseToAnother(RabbitTest::demandBatches);
     }
 
+    @Test
+    void aFailedContainerIsRestartedAndThenLeavesTheLease() {
+        aFailedContainerIsRestartedAndThenLeavesTheLease(
+                container -> ((SimpleMessageListenerContainer) container).setErrorHandler(failure -> {
+                    throw new FatalListenerExecutionException("gives up", failure);
+                }));
+    }
+
+    @Test
+    void theContainerOfAListenerBeanFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Plain.class, OwnContainer.class);
+    }
+
+    @Test
+    void theContainerOfAHandlerMethodFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Handlers.class);
+    }
+
+    @Test
+    void aContainerWhoseQueueWasDeletedIsRestarted() {
+        ListeningReplica leader = startLeader();
+        handleOneMore(leader);
+        Lease term = leader.lease().current().orElseThrow();
+        SimpleMessageListenerContainer container = (SimpleMessageListenerContainer) leader.container();
+        container.setAutoDeclare(false);
+        container.setDeclarationRetries(0);
+
+        leader.context().getBean(AmqpAdmin.class).deleteQueue(destination());
+        await().until(() -> leader.listeners().startFailures() > 0);
+        handleOneMore(leader);
+        assertThat(term.isSurrendering()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"simple, default-requeue-rejected=false", "simple, retry.enabled=true", "direct, retry.enabled=true"})
+    void aMessageThatOutlivesItsTermIsNotRejected(String kind, String setting) {
+        String prefix = "spring.rabbitmq.listener.";
+        aMessageThatOutlivesItsTermComesAgain(
+                LateWork.COMMIT,
+                context -> {},
+                prefix + "type=" + kind,
+                prefix + kind + "." + setting,
+                prefix + kind + ".retry.max-retries=0");
+    }
+
+    @Test
+    void aMessageThatOutlivesItsTermInAListenerWithoutAChannelIsNotRejected() {
+        aMessageThatOutlivesItsTermComesAgain(
+                LateWork.COMMIT,
+                context -> {},
+                "plain-listener=true",
+                "spring.rabbitmq.listener.simple.retry.enabled=true",
+                "spring.rabbitmq.listener.simple.retry.max-retries=0");
+    }
+
     /** Which the listener cannot handle. */
     private static void demandBatches(SmartLifecycle container, boolean demanded) {
         ((SimpleMessageListenerContainer) container).setConsumerBatchEnabled(demanded);
@@ -152,6 +216,49 @@ class RabbitTest extends ListenerContract {
 
         private static String text(Message message) {
             return new String(message.getBody(), StandardCharsets.UTF_8);
+        }
+    }
+
+    static class Plain implements MessageListener {
+        private final Inbox inbox;
+
+        Plain(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        @Override
+        public void onMessage(Message message) {
+            inbox.texts.add(Kind.text(message));
+        }
+    }
+
+    static class OwnContainer {
+        @Bean
+        SimpleMessageListenerContainer own(
+                ConnectionFactory connections,
+                ObjectProvider<Plain> listener,
+                @Value("${destination}-own") String source) {
+            SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(connections);
+            container.setQueueNames(source);
+            container.setReceiveTimeout(100);
+            container.setMessageListener(listener.getObject());
+            return container;
+        }
+    }
+
+    @RabbitListener(id = "own", queues = "${destination}-own")
+    static class Handlers {
+        private final Inbox inbox;
+
+        Handlers(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        @RabbitHandler
+        public void receive(String text) {
+            inbox.texts.add(text);
         }
     }
 }

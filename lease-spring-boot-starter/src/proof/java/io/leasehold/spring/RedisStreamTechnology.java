@@ -52,7 +52,7 @@ final class RedisStreamTechnology implements ListenerTechnology {
             String stream = context.getEnvironment().getRequiredProperty("destination");
             container.register(
                     StreamReadRequest.builder(StreamOffset.create(stream, ReadOffset.latest()))
-                            .cancelOnError(error -> false)
+                            .cancelOnError(ListenerContract.Fatal.class::isInstance)
                             .errorHandler(RedisStreamTechnology::backOff)
                             .build(),
                     entry -> handler.accept(entry.getValue().get("text")));

@@ -8,21 +8,28 @@ import static org.mockito.Mockito.when;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.AcknowledgingMessageListener;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.KafkaMessageListenerContainer;
 import org.springframework.kafka.listener.MessageListener;
@@ -90,6 +97,41 @@ class KafkaContainerTest {
 
             end.acknowledge();
             await().until(() -> !consumer.committed(Set.of(PARTITION)).isEmpty());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"error", "authorization", "abnormal stop of a child", "fenced child"})
+    @SuppressWarnings("unchecked")
+    void aFailedContainerIsRestarted(String fault) {
+        List<MockConsumer<String, String>> created = new CopyOnWriteArrayList<>();
+        ConsumerFactory<String, String> consumers = mock(ConsumerFactory.class);
+        when(consumers.createConsumer(any(), any(), any(), any())).thenAnswer(call -> {
+            MockConsumer<String, String> next = new MockConsumer<>("earliest");
+            created.add(next);
+            return next;
+        });
+        ContainerProperties properties = new ContainerProperties("orders");
+        properties.setGroupId("orders");
+        properties.setIdleBetweenPolls(10);
+        properties.setStopContainerWhenFenced(fault.equals("fenced child"));
+        properties.setMessageListener((MessageListener<String, String>) received -> {});
+        var container = new ConcurrentMessageListenerContainer<>(consumers, properties);
+        try (Replica replica = Replica.start(
+                store,
+                context -> context.registerBean("orders", ConcurrentMessageListenerContainer.class, () -> container))) {
+            await().until(() -> replica.listeners().stage() == Stage.STARTED);
+            switch (fault) {
+                case "error" ->
+                    created.get(0).schedulePollTask(() -> {
+                        throw new LinkageError("fatal");
+                    });
+                case "authorization" -> created.get(0).setPollException(new AuthorizationException("denied"));
+                case "fenced child" -> container.getContainers().get(0).stop(false);
+                default -> container.getContainers().get(0).stopAbnormally(() -> {});
+            }
+            await().until(() -> created.size() == 2 && container.isRunning());
+            assertThat(replica.listeners().startFailures()).isEqualTo(1);
         }
     }
 

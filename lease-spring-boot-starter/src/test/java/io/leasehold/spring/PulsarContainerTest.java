@@ -24,12 +24,14 @@ import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Message;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.pulsar.core.PulsarConsumerFactory;
 import org.springframework.pulsar.listener.AbstractPulsarMessageListenerContainer;
 import org.springframework.pulsar.listener.Acknowledgement;
 import org.springframework.pulsar.listener.PulsarAcknowledgingMessageListener;
 import org.springframework.pulsar.listener.PulsarBatchAcknowledgingMessageListener;
 import org.springframework.pulsar.listener.PulsarBatchMessageListener;
+import org.springframework.pulsar.listener.PulsarConsumerErrorHandler;
 import org.springframework.pulsar.listener.PulsarContainerProperties;
 import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 
@@ -116,6 +118,53 @@ class PulsarContainerTest {
             deliveries.forEach(Runnable::run);
             assertThat(handled).containsExactly("record", "acknowledging", "batch", "acknowledging batch");
         }
+    }
+
+    @Test
+    void aRefusalBypassesTheErrorHandler() {
+        holdElsewhere();
+        Topic topic = new Topic(records());
+        topic.setPulsarConsumerErrorHandler(mock(PulsarConsumerErrorHandler.class));
+        try (Replica replica = start(topic)) {
+            assertThatThrownBy(() -> topic.listener().received(consumer, message))
+                    .isInstanceOf(Error.class)
+                    .hasCauseInstanceOf(NotHolderException.class);
+        }
+    }
+
+    @Test
+    void aContainerWhoseConsumerThreadEndsWithAnErrorIsRestarted() {
+        Topic topic = new Topic((PulsarRecordMessageListener<String>) (consumer, message) -> {
+            throw new LinkageError("fatal");
+        });
+        try (Replica replica = start(topic)) {
+            await().until(() -> replica.listeners().stage() == Stage.STARTED);
+            assertThatThrownBy(() -> topic.listener().received(consumer, message))
+                    .isInstanceOf(LinkageError.class);
+            await().until(() -> replica.listeners().startFailures() == 1
+                    && replica.listeners().startFailure() == null
+                    && topic.isRunning());
+        }
+    }
+
+    @Test
+    void theContainerOfAListenerBeanFollows() {
+        holdElsewhere();
+        try (Replica replica = Replica.start(store, context -> {
+            TestPropertyValues.of("lease.listeners=").applyTo(context);
+            context.registerBean(Annotated.class);
+            context.registerBean("orders", Topic.class, () -> new Topic(context.getBean(Annotated.class)));
+        })) {
+            assertThat(replica.listeners().stopped()).containsExactly("orders");
+        }
+    }
+
+    static class Annotated implements PulsarRecordMessageListener<String> {
+        private static final long serialVersionUID = 1L;
+
+        @LeaderOnly
+        @Override
+        public void received(Consumer<String> consumer, Message<String> message) {}
     }
 
     private PulsarRecordMessageListener<String> records() {

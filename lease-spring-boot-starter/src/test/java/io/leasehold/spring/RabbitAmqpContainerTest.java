@@ -2,11 +2,13 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.mockito.Answers.RETURNS_SELF;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.doAnswer;
 import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
@@ -16,8 +18,13 @@ import com.rabbitmq.client.amqp.Consumer.MessageHandler;
 import com.rabbitmq.client.amqp.ConsumerBuilder;
 import com.rabbitmq.client.amqp.Message;
 import io.leasehold.LeaderLease;
+import io.leasehold.NotHolderException;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.state.StateFenceException;
 import io.leasehold.store.LeaseStore;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -28,11 +35,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.amqp.listener.FatalListenerExecutionException;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerEndpoint;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.rabbitmq.client.config.RabbitAmqpListenerContainerFactory;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpMessageListener;
+import org.springframework.context.ApplicationEventPublisherAware;
 
 /** Spring AMQP's own container, with a client that is connected to nothing. */
 class RabbitAmqpContainerTest {
@@ -141,6 +150,49 @@ class RabbitAmqpContainerTest {
         try (Replica replica = Replica.start(
                 store, context -> context.registerBean(RabbitListenerEndpointRegistry.class, () -> registry))) {
             await().until(() -> replica.listeners().running().contains("orders"));
+        }
+    }
+
+    @Test
+    void aMessageThatOutlivesItsTermIsRequeued() {
+        TestClock clock = TestClock.running();
+        RabbitAmqpListenerContainer container = container(() -> {
+            clock.advance(Duration.ofHours(2));
+            throw new IllegalStateException(new StateFenceException("state", 1, 2));
+        });
+        container.setDefaultRequeue(false);
+        try (Replica replica = Replica.start(store, context -> {
+            clock.applyTo(context);
+            context.registerBean("orders", RabbitAmqpListenerContainer.class, () -> container);
+        })) {
+            await().until(container::isRunning);
+            verify(deliver()).requeue();
+        }
+    }
+
+    @Test
+    void aFailureAboutAnotherLeaseIsLeftToTheContainer() {
+        RabbitAmqpListenerContainer container = container(() -> {
+            throw new NotHolderException("another lease");
+        });
+        container.setDefaultRequeue(false);
+        try (Replica replica = start(container)) {
+            await().until(container::isRunning);
+            verify(deliver(), never()).requeue();
+            assertThat(replica.listeners().inFlight()).isZero();
+        }
+    }
+
+    @Test
+    void aContainerThatStopsAfterAFatalExceptionIsRestarted() {
+        RabbitAmqpListenerContainer container = container(() -> {
+            throw new FatalListenerExecutionException("fatal");
+        });
+        assumeTrue(ApplicationEventPublisherAware.class.isInstance(container), "this version publishes no failures");
+        try (Replica replica = start(container)) {
+            await().until(() -> replica.listeners().stage() == Stage.STARTED);
+            verify(deliver()).requeue();
+            await().until(() -> replica.listeners().startFailures() == 1 && container.isRunning());
         }
     }
 

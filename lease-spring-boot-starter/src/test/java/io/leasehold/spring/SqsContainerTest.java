@@ -1,17 +1,23 @@
 package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.awspring.cloud.sqs.listener.AsyncMessageListener;
 import io.awspring.cloud.sqs.listener.DefaultListenerContainerRegistry;
+import io.awspring.cloud.sqs.listener.MessageListener;
 import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
+import io.awspring.cloud.sqs.listener.errorhandler.ErrorHandler;
 import io.leasehold.LeaderLease;
+import io.leasehold.NotHolderException;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
 import software.amazon.awssdk.services.sqs.SqsAsyncClient;
 import software.amazon.awssdk.services.sqs.model.DeleteMessageBatchRequest;
 import software.amazon.awssdk.services.sqs.model.DeleteMessageBatchRequestEntry;
@@ -142,6 +149,82 @@ class SqsContainerTest {
             await().until(() -> replica.listeners().inFlight() == 0);
             assertThat(queue.deleted).isEmpty();
         }
+    }
+
+    @Test
+    void aMessageThatOutlivesItsTermBypassesTheErrorHandler() {
+        TestClock clock = TestClock.running();
+        List<String> recovered = new CopyOnWriteArrayList<>();
+        SqsMessageListenerContainer<String> container = container();
+        container.configure(options -> options.listenerShutdownTimeout(Duration.ofSeconds(20)));
+        container.setMessageListener(message -> {
+            if (message.getPayload().equals("late")) {
+                clock.advance(Duration.ofHours(2));
+            }
+            begun.add(message.getPayload());
+            throw new NotHolderException("no lease");
+        });
+        container.setErrorHandler(new ErrorHandler<String>() {
+            @Override
+            public void handle(org.springframework.messaging.Message<String> message, Throwable failure) {
+                recovered.add(message.getPayload());
+            }
+        });
+        try (Replica replica = Replica.start(store, context -> {
+            clock.applyTo(context);
+            context.registerBean("orders", SqsMessageListenerContainer.class, () -> container);
+        })) {
+            queue.send("in time");
+            await().until(() -> queue.deleted.contains("in time"));
+            queue.send("late");
+            await().until(() -> begun.contains("late"));
+        }
+        assertThat(recovered).containsExactly("in time");
+        assertThat(queue.deleted).containsExactly("in time");
+    }
+
+    @Test
+    void aContainerThatAListenerBeanIsInjectedIntoFollows() {
+        holdElsewhere();
+        try (Replica replica = startWithListenerBean("", "listener")) {
+            assertThat(replica.listeners().stopped()).containsExactly("orders");
+        }
+    }
+
+    @Test
+    void aListenerBeanWithoutAKnownContainerFailsTheStartUntilTheContainerIsNamed(CapturedOutput output) {
+        holdElsewhere();
+        assertThatThrownBy(() -> startWithListenerBean("").close()).hasStackTraceContaining("Annotated.onMessage");
+        assertThat(output).contains("name it in lease.listeners");
+        try (Replica replica = startWithListenerBean("orders")) {
+            assertThat(replica.listeners().stopped()).containsExactly("orders");
+            assertThat(output).contains("unless it is one of [orders]");
+        }
+    }
+
+    /** The container hides a blocking listener in an adapter. */
+    private Replica startWithListenerBean(String named, String... dependencies) {
+        return Replica.start(store, context -> {
+            TestPropertyValues.of("lease.listeners=" + named).applyTo(context);
+            context.registerBean("listener", Annotated.class);
+            context.registerBean(
+                    "orders",
+                    SqsMessageListenerContainer.class,
+                    () -> {
+                        SqsMessageListenerContainer<String> container = container();
+                        // Unlike getBean, this records no dependency.
+                        container.setMessageListener((Annotated)
+                                Objects.requireNonNull(context.getBeanFactory().getSingleton("listener")));
+                        return container;
+                    },
+                    definition -> definition.setDependsOn(dependencies));
+        });
+    }
+
+    static class Annotated implements MessageListener<String> {
+        @LeaderOnly
+        @Override
+        public void onMessage(org.springframework.messaging.Message<String> message) {}
     }
 
     private void holdElsewhere() {

@@ -1,6 +1,9 @@
 package io.leasehold.spring.jms;
 
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.ListenerOwner;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
@@ -9,7 +12,7 @@ import org.springframework.jms.listener.MessageListenerContainer;
 import org.springframework.jms.listener.SimpleMessageListenerContainer;
 
 /** A JMS container with the guard in front of its listener. */
-final class JmsContainer extends ListenerContainer {
+final class JmsContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(JmsContainer.class);
 
     private final AbstractMessageListenerContainer container;
@@ -23,6 +26,34 @@ final class JmsContainer extends ListenerContainer {
         return container instanceof AbstractMessageListenerContainer known
                 ? new JmsContainer(name, known)
                 : new ListenerContainer(name, container);
+    }
+
+    @Override
+    public Stream<?> listeners() {
+        return Stream.ofNullable(container.getMessageListener());
+    }
+
+    /** A container that gives up reconnecting calls its own stop(), which can't be told from the application's call. */
+    @Override
+    protected @Nullable String failure() {
+        // A stop pauses the consumers too, so the container must run before and after they are counted.
+        return container instanceof DefaultMessageListenerContainer polling
+                        && polling.isRunning()
+                        && polling.getScheduledConsumerCount() <= polling.getPausedTaskCount()
+                        && polling.isRunning()
+                ? "all consumers have exhausted their back-off or were rejected by the executor"
+                : null;
+    }
+
+    @Override
+    protected void start() {
+        if (container instanceof DefaultMessageListenerContainer polling
+                && polling.isActive()
+                && polling.getScheduledConsumerCount() == 0) {
+            // A start alone doesn't replace consumers that have exhausted their back-off.
+            polling.initialize();
+        }
+        super.start();
     }
 
     @Override

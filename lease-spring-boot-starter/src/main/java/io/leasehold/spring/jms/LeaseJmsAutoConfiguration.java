@@ -3,11 +3,14 @@ package io.leasehold.spring.jms;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.ListenerBeans;
+import jakarta.jms.MessageListener;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -16,12 +19,19 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.jms.listener.MessageListenerContainer;
+import org.springframework.jms.listener.SessionAwareMessageListener;
 
 /** The containers of {@code @JmsListener} methods by their ids, and those that are beans by their names. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)
 final class LeaseJmsAutoConfiguration {
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseJmsHandlers")
+    ListenerBeans leaseJmsHandlers(ConfigurableListableBeanFactory beans) {
+        return new ListenerBeans(beans, "leaseJmsListeners", MessageListener.class, SessionAwareMessageListener.class);
+    }
 
     @Bean
     @Lazy

@@ -2,20 +2,26 @@ package io.leasehold.spring.kafka;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.AsyncListeners;
+import io.leasehold.spring.internal.ListenerOwner;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.DelegatingIntroductionInterceptor;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.GenericMessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
 
 /**
  * A Kafka container with the guard in front of its listener. It is told to stop at once: after the record at hand, instead of
  * after all that the last poll has returned. Nothing else of the container is changed.
  */
-final class KafkaContainer extends ListenerContainer {
+final class KafkaContainer extends ListenerContainer implements ListenerOwner {
     private final AbstractMessageListenerContainer<?, ?> container;
 
     private KafkaContainer(String name, AbstractMessageListenerContainer<?, ?> container) {
@@ -30,12 +36,51 @@ final class KafkaContainer extends ListenerContainer {
     }
 
     @Override
+    public Stream<?> listeners() {
+        return Stream.iterate(
+                container.getContainerProperties().getMessageListener(),
+                Objects::nonNull,
+                listener -> listener instanceof DelegatingMessageListener<?> outer ? outer.getDelegate() : null);
+    }
+
+    @Override
+    protected @Nullable String failure() {
+        if (!container.isInExpectedState()) {
+            return "a consumer has stopped abnormally; see the container's log";
+        }
+        // A fenced consumer stops normally, and its parent keeps running.
+        return container.getContainerProperties().isStopContainerWhenFenced()
+                        && container instanceof ConcurrentMessageListenerContainer<?, ?> parent
+                        && parent.isRunning()
+                        && !parent.getContainers().stream().allMatch(MessageListenerContainer::isRunning)
+                        && parent.isRunning()
+                ? "a consumer has stopped, probably because its producer was fenced"
+                : null;
+    }
+
+    @Override
+    protected void stop(Runnable whenStopped) {
+        if (container instanceof ConcurrentMessageListenerContainer<?, ?> parent
+                && parent.getContainers().stream().noneMatch(MessageListenerContainer::isRunning)) {
+            // The parent never calls back if its last child has stopped and is still closing its consumer.
+            parent.stop(false);
+            awaitQuiet();
+            whenStopped.run();
+        } else {
+            super.stop(whenStopped);
+        }
+    }
+
+    @Override
     protected void holdBack() {
         container.setAutoStartup(false);
         ContainerProperties properties = container.getContainerProperties();
         properties.setStopImmediate(true);
         Object listener = properties.getMessageListener();
         if (listener instanceof GenericMessageListener<?> && !isGuarded(listener)) {
+            if (listeners().anyMatch(each -> each instanceof AsyncRepliesAware aware && aware.isAsyncReplies())) {
+                AsyncListeners.warn(name());
+            }
             properties.setMessageListener(guarded(listener, proxy -> {
                 if (listener instanceof Advised advised && properties.getAdviceChain().length > 0) {
                     // The container adds its interceptors to every proxy, so there must not be another proxy with them.

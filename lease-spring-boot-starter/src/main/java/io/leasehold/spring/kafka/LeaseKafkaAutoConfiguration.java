@@ -3,11 +3,13 @@ package io.leasehold.spring.kafka;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.ListenerBeans;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -15,6 +17,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.listener.GenericMessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
 /** The containers of {@code @KafkaListener} methods by their ids, and those that are beans by their names. */
@@ -22,6 +25,12 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)
 final class LeaseKafkaAutoConfiguration {
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseKafkaHandlers")
+    ListenerBeans leaseKafkaHandlers(ConfigurableListableBeanFactory beans) {
+        return new ListenerBeans(beans, "leaseKafkaListeners", GenericMessageListener.class);
+    }
 
     @Bean
     @Lazy

@@ -3,11 +3,13 @@ package io.leasehold.spring.pulsar;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.ListenerBeans;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -16,12 +18,19 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.pulsar.listener.MessageListenerContainer;
 import org.springframework.pulsar.listener.PulsarListenerContainerRegistry;
+import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 
 /** The containers of {@code @PulsarListener} methods by their ids, and those that are beans by their names. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)
 final class LeasePulsarAutoConfiguration {
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leasePulsarHandlers")
+    ListenerBeans leasePulsarHandlers(ConfigurableListableBeanFactory beans) {
+        return new ListenerBeans(beans, "leasePulsarListeners", PulsarRecordMessageListener.class);
+    }
 
     @Bean
     @Lazy

@@ -1,22 +1,48 @@
 package io.leasehold.spring.pulsar;
 
+import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.ListenerOwner;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.pulsar.listener.AbstractPulsarMessageListenerContainer;
 import org.springframework.pulsar.listener.MessageListenerContainer;
 import org.springframework.pulsar.listener.PulsarMessageListenerContainer;
 import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 
 /** A Pulsar container with the guard in front of its listener. Reactive containers and readers have no guard. */
-final class PulsarContainer extends ListenerContainer {
+final class PulsarContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(PulsarContainer.class);
 
     private final MessageListenerContainer container;
     private volatile boolean warned;
+    private volatile @Nullable String failure;
 
     PulsarContainer(String name, MessageListenerContainer container) {
         super(name, container);
         this.container = container;
+    }
+
+    @Override
+    public Stream<?> listeners() {
+        return container instanceof PulsarMessageListenerContainer known
+                ? Stream.ofNullable(known.getContainerProperties().getMessageListener())
+                : Stream.empty();
+    }
+
+    @Override
+    protected @Nullable String failure() {
+        return container.isRunning() ? failure : null;
+    }
+
+    @Override
+    protected void start() {
+        failure = null;
+        super.start();
     }
 
     @Override
@@ -25,7 +51,8 @@ final class PulsarContainer extends ListenerContainer {
         if (container instanceof PulsarMessageListenerContainer known) {
             Object listener = known.getContainerProperties().getMessageListener();
             if (listener instanceof PulsarRecordMessageListener<?> unguarded && !isGuarded(listener)) {
-                known.setupMessageListener(guarded(unguarded));
+                known.setupMessageListener(
+                        guarded(unguarded, proxy -> proxy.addAdvice((MethodInterceptor) this::watch)));
             }
         } else if (!warned) {
             warned = true;
@@ -41,5 +68,38 @@ final class PulsarContainer extends ListenerContainer {
         container.stop();
         awaitQuiet();
         whenStopped.run();
+    }
+
+    @Override
+    protected void admit(@Nullable Object... arguments) {
+        try {
+            enter();
+        } catch (NotHolderException refused) {
+            if (container instanceof AbstractPulsarMessageListenerContainer<?> known
+                    && known.getPulsarConsumerErrorHandler() != null) {
+                failure = "a consumer thread has ended after a refused message";
+                throw new RefusedMessage(refused);
+            }
+            throw refused;
+        }
+    }
+
+    /** An error ends the consumer thread, and the container doesn't notice. */
+    private @Nullable Object watch(MethodInvocation call) throws Throwable {
+        try {
+            return call.proceed();
+        } catch (Error fatal) {
+            failure = "a consumer thread has ended with " + fatal.getClass().getName();
+            throw fatal;
+        }
+    }
+
+    /** Ends the consumer thread. An exception would go to the error handler, after which the container acknowledges. */
+    private static final class RefusedMessage extends Error {
+        private static final long serialVersionUID = 1L;
+
+        RefusedMessage(NotHolderException refused) {
+            super(refused.getMessage(), refused);
+        }
     }
 }

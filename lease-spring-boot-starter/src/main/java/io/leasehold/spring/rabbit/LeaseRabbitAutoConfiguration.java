@@ -4,18 +4,22 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.ListenerBeans;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.core.MessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.util.ClassUtils;
@@ -30,9 +34,21 @@ final class LeaseRabbitAutoConfiguration {
             LeaseRabbitAutoConfiguration.class.getClassLoader());
 
     @Bean
+    @ConditionalOnMissingBean(name = "leaseRabbitHandlers")
+    ListenerBeans leaseRabbitHandlers(ConfigurableListableBeanFactory beans) {
+        return new ListenerBeans(beans, "leaseRabbitListeners", MessageListener.class);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    ConsumerFailures leaseRabbitFailures() {
+        return new ConsumerFailures();
+    }
+
+    @Bean
     @Lazy
     @ConditionalOnMissingBean(name = "leaseRabbitListeners")
-    ListenerSource leaseRabbitListeners(ListableBeanFactory context) {
+    ListenerSource leaseRabbitListeners(ListableBeanFactory context, ConsumerFailures failures) {
         Map<String, MessageListenerContainer> beans =
                 context.getBeansOfType(MessageListenerContainer.class, false, false);
         Collection<RabbitListenerEndpointRegistry> registries = context.getBeansOfType(
@@ -41,14 +57,15 @@ final class LeaseRabbitAutoConfiguration {
         return () -> Stream.concat(
                 registries.stream()
                         .flatMap(registry -> registry.getListenerContainerIds().stream()
-                                .map(id -> adapt(id, Objects.requireNonNull(registry.getListenerContainer(id))))),
-                beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue())));
+                                .map(id -> adapt(
+                                        id, Objects.requireNonNull(registry.getListenerContainer(id)), failures))),
+                beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures)));
     }
 
-    private static ListenerContainer adapt(String name, MessageListenerContainer container) {
+    private static ListenerContainer adapt(String name, MessageListenerContainer container, ConsumerFailures failures) {
         if (container instanceof AbstractMessageListenerContainer known) {
-            return new RabbitContainer(name, known);
+            return new RabbitContainer(name, known, failures);
         }
-        return AMQP_1_0 ? RabbitAmqpContainer.of(name, container) : new ListenerContainer(name, container);
+        return AMQP_1_0 ? RabbitAmqpContainer.of(name, container, failures) : new ListenerContainer(name, container);
     }
 }

@@ -2,30 +2,53 @@ package io.leasehold.spring.rabbit;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.AsyncListeners;
+import io.leasehold.spring.internal.ListenerOwner;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.core.MessageListenerContainer;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
 
 /**
  * A container of RabbitMQ's client for AMQP 1.0, with the guard in front of its listener and its interceptors. When it is
  * stopped, the messages that it has fetched and not begun go back to the queue.
  */
-final class RabbitAmqpContainer extends ListenerContainer {
+final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwner {
     private final RabbitAmqpListenerContainer container;
+    private final ConsumerFailures failures;
     private volatile boolean stopping;
 
-    private RabbitAmqpContainer(String name, RabbitAmqpListenerContainer container) {
+    private RabbitAmqpContainer(String name, RabbitAmqpListenerContainer container, ConsumerFailures failures) {
         super(name, container);
         this.container = container;
+        this.failures = failures;
     }
 
-    static ListenerContainer of(String name, MessageListenerContainer container) {
+    static ListenerContainer of(String name, MessageListenerContainer container, ConsumerFailures failures) {
         return container instanceof RabbitAmqpListenerContainer known
-                ? new RabbitAmqpContainer(name, known)
+                ? new RabbitAmqpContainer(name, known, failures)
                 : new ListenerContainer(name, container);
+    }
+
+    @Override
+    public Stream<?> listeners() {
+        return Stream.ofNullable(container.getMessageListener());
+    }
+
+    @Override
+    protected @Nullable String failure() {
+        return failures.of(container);
+    }
+
+    @Override
+    protected void start() {
+        failures.forget(container);
+        super.start();
     }
 
     @Override
@@ -34,6 +57,12 @@ final class RabbitAmqpContainer extends ListenerContainer {
         Object listener = container.getMessageListener();
         if (listener == null || isGuarded(listener)) {
             return;
+        }
+        // Asks the target, because the container's interceptors see every call of its proxy.
+        if (Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(listener), listener)
+                        instanceof MessageListener target
+                && target.isAsyncReplies()) {
+            AsyncListeners.warn(name());
         }
         if (listener instanceof Advised proxy && !proxy.isFrozen()) {
             // Given a listener, the container would put its interceptors around it a second time.

@@ -3,6 +3,8 @@ package io.leasehold.spring.rabbit;
 import com.rabbitmq.client.Channel;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.AsyncListeners;
+import io.leasehold.spring.internal.ListenerOwner;
 import java.lang.reflect.Modifier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +18,9 @@ import org.springframework.amqp.rabbit.connection.RabbitUtils;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.adapter.AbstractAdaptableMessageListener;
+import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
 import org.springframework.aop.framework.AopConfigException;
+import org.springframework.core.NativeDetector;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 
@@ -28,15 +32,27 @@ import org.springframework.core.PriorityOrdered;
  * one: a simple container is told to stop by force, which closes its channel after that message; a direct one gives the
  * others back. Nothing else of the container is changed.
  */
-final class RabbitContainer extends ListenerContainer {
+final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(RabbitContainer.class);
 
     private final AbstractMessageListenerContainer container;
+    private final ConsumerFailures failures;
     private boolean gated;
 
-    RabbitContainer(String name, AbstractMessageListenerContainer container) {
+    RabbitContainer(String name, AbstractMessageListenerContainer container, ConsumerFailures failures) {
         super(name, container);
         this.container = container;
+        this.failures = failures;
+    }
+
+    @Override
+    public Stream<?> listeners() {
+        return Stream.ofNullable(container.getMessageListener()).map(ChannelAwareAdapter::unwrap);
+    }
+
+    @Override
+    protected @Nullable String failure() {
+        return failures.of(container);
     }
 
     @Override
@@ -51,18 +67,27 @@ final class RabbitContainer extends ListenerContainer {
         }
         MessageListener listener = container.getMessageListener();
         if (listener != null && !isGuarded(listener)) {
+            if (listener.isAsyncReplies()) {
+                AsyncListeners.warn(name());
+            }
             container.setMessageListener(guardedAsItIs(listener));
         }
     }
 
     /** A container knows an adapter by its class, and asks it who settles a message. So the proxy is a subclass where it can be. */
     private MessageListener guardedAsItIs(MessageListener listener) {
-        if (listener instanceof AbstractAdaptableMessageListener && !hasFinalMethods(listener.getClass())) {
-            try {
+        try {
+            if (listener instanceof AbstractAdaptableMessageListener && !hasFinalMethods(listener.getClass())) {
                 return guarded(listener, proxy -> proxy.setProxyTargetClass(true));
-            } catch (AopConfigException e) {
-                LOG.debug("Listener {}: {} can't have a subclass", name(), listener.getClass(), e);
             }
+            // In a transaction, the container may bind another channel for a listener that takes one.
+            if (!(listener instanceof ChannelAwareMessageListener)
+                    && !container.isChannelTransacted()
+                    && !NativeDetector.inNativeImage()) {
+                return guarded(listener, proxy -> ChannelAwareAdapter.addTo(proxy, listener));
+            }
+        } catch (AopConfigException e) {
+            LOG.debug("Listener {}: {} can't have a subclass", name(), listener.getClass(), e);
         }
         return guarded(listener);
     }
@@ -82,6 +107,7 @@ final class RabbitContainer extends ListenerContainer {
 
     @Override
     protected void start() {
+        failures.forget(container);
         super.start();
         if (!container.isActive()) {
             throw new IllegalStateException("Listener " + name() + " was being stopped while it was to start");

@@ -2,13 +2,16 @@ package io.leasehold.spring.redis;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.stream.Record;
 import org.springframework.data.redis.stream.Cancelable;
 import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
+import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequest;
 import org.springframework.data.redis.stream.Subscription;
 
 /**
@@ -22,8 +25,9 @@ import org.springframework.data.redis.stream.Subscription;
  * <p>An entry that is refused because this process does not hold the lease is not acknowledged. A subscription with a
  * consumer leaves it in its group's pending list, where the application has to look for it, as it has to after a crash; one
  * with automatic acknowledgement loses it, and so does one without a consumer in this process, whose read offset is past it.
- * By default the subscription then ends until the next term, as it does after every error: see {@code cancelOnError} of the
- * read request.
+ *
+ * <p>By default, every error cancels a subscription: see {@code cancelOnError} of the read request. The leader then restarts
+ * the container, and steps down after repeated failures.
  *
  * @param <K> the type of the stream's key
  * @param <V> the type of its records
@@ -31,7 +35,7 @@ import org.springframework.data.redis.stream.Subscription;
 public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         implements StreamMessageListenerContainer<K, V> {
     private final StreamMessageListenerContainer<K, V> container;
-    private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
+    private final Map<Subscription, StreamSubscriber> subscriptions = new ConcurrentHashMap<>();
     private volatile @Nullable ListenerContainer guard;
 
     /**
@@ -60,8 +64,16 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
 
     @Override
     public Subscription register(StreamReadRequest<K> streamRequest, StreamListener<K, V> listener) {
-        Subscription subscription = container.register(streamRequest, message -> handle(listener, message));
-        subscriptions.add(subscription);
+        StreamSubscriber subscriber = new StreamSubscriber(listener);
+        Subscription subscription = container.register(subscriber.watch(streamRequest), message -> {
+            try {
+                handle(listener, message);
+            } catch (Error fatal) {
+                subscriber.failed(fatal);
+                throw fatal;
+            }
+        });
+        subscriptions.put(subscription, subscriber);
         return subscription;
     }
 
@@ -79,6 +91,9 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
 
     @Override
     public void start() {
+        if (!container.isRunning()) {
+            subscriptions.values().forEach(StreamSubscriber::reset);
+        }
         container.start();
     }
 
@@ -111,15 +126,32 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         guard = follower;
     }
 
+    Stream<?> listeners() {
+        return subscriptions.values().stream().map(StreamSubscriber::listener);
+    }
+
+    /** Why a subscription of the running container has ended; null if none has failed. */
+    @Nullable
+    String failure() {
+        return container.isRunning()
+                ? subscriptions.values().stream()
+                        .map(StreamSubscriber::failure)
+                        .filter(Objects::nonNull)
+                        .findAny()
+                        .orElse(null)
+                : null;
+    }
+
     /** How many subscriptions are reading or handling what they have read. */
     int active() {
-        return (int) subscriptions.stream().filter(Subscription::isActive).count();
+        return (int)
+                subscriptions.keySet().stream().filter(Subscription::isActive).count();
     }
 
     /** Ends what a thread pool has begun only after the stop that was to end it. */
     void cancelStrays() {
         if (!container.isRunning()) {
-            subscriptions.stream().filter(Subscription::isActive).forEach(Cancelable::cancel);
+            subscriptions.keySet().stream().filter(Subscription::isActive).forEach(Cancelable::cancel);
         }
     }
 

@@ -3,9 +3,11 @@ package io.leasehold.spring.redis;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.ListenerBeans;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -13,6 +15,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
+import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 
 /** The containers of Redis channels and streams, which are beans, by their names. */
@@ -20,6 +23,12 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 @ConditionalOnClass(RedisMessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)
 final class LeaseRedisListenersAutoConfiguration {
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseRedisHandlers")
+    ListenerBeans leaseRedisHandlers(ConfigurableListableBeanFactory beans) {
+        return new ListenerBeans(beans, "leaseRedisListeners", StreamListener.class);
+    }
 
     @Bean
     @Lazy

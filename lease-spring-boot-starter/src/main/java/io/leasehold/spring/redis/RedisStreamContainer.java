@@ -1,10 +1,13 @@
 package io.leasehold.spring.redis;
 
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.ListenerOwner;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 
 /** A container of Redis streams with the guard in front of its subscriptions. */
-final class RedisStreamContainer extends ListenerContainer {
+final class RedisStreamContainer extends ListenerContainer implements ListenerOwner {
     private final GuardedStreamMessageListenerContainer<?, ?> container;
 
     private RedisStreamContainer(String name, GuardedStreamMessageListenerContainer<?, ?> container) {
@@ -16,6 +19,16 @@ final class RedisStreamContainer extends ListenerContainer {
         return container instanceof GuardedStreamMessageListenerContainer<?, ?> guarded
                 ? new RedisStreamContainer(name, guarded)
                 : new ListenerContainer(name, container);
+    }
+
+    @Override
+    public Stream<?> listeners() {
+        return container.listeners();
+    }
+
+    @Override
+    protected @Nullable String failure() {
+        return container.failure();
     }
 
     @Override

@@ -1,14 +1,18 @@
 package io.leasehold.spring.sqs;
 
+import io.awspring.cloud.sqs.listener.AsyncMessageListener;
+import io.awspring.cloud.sqs.listener.MessageListener;
 import io.awspring.cloud.sqs.listener.MessageListenerContainer;
 import io.awspring.cloud.sqs.listener.MessageListenerContainerRegistry;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.ListenerBeans;
 import java.util.Collection;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -21,6 +25,12 @@ import org.springframework.context.annotation.Lazy;
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)
 final class LeaseSqsAutoConfiguration {
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseSqsHandlers")
+    ListenerBeans leaseSqsHandlers(ConfigurableListableBeanFactory beans) {
+        return new ListenerBeans(beans, "leaseSqsListeners", MessageListener.class, AsyncMessageListener.class);
+    }
 
     @Bean
     @Lazy

@@ -6,18 +6,22 @@ import io.awspring.cloud.sqs.listener.ContainerOptions;
 import io.awspring.cloud.sqs.listener.ContainerOptionsBuilder;
 import io.awspring.cloud.sqs.listener.MessageListenerContainer;
 import io.awspring.cloud.sqs.listener.TaskExecutorAware;
+import io.awspring.cloud.sqs.listener.errorhandler.AsyncErrorHandler;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.ListenerOwner;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.task.TaskExecutor;
 import org.springframework.messaging.Message;
 
 /** An SQS container with the guard in front of its listener. A message is in flight until its future has completed. */
 final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends ContainerOptionsBuilder<B, O>>
-        extends ListenerContainer {
+        extends ListenerContainer implements ListenerOwner {
     private final AbstractMessageListenerContainer<T, O, B> container;
 
     private SqsContainer(String name, AbstractMessageListenerContainer<T, O, B> container) {
@@ -36,6 +40,12 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         return new SqsContainer<>(name, container);
     }
 
+    @Override
+    public Stream<?> listeners() {
+        return Stream.ofNullable(container.getMessageListener())
+                .map(listener -> listener instanceof Guarded<?> guarded ? guarded.listener() : listener);
+    }
+
     /** Neither options nor listener of a container that runs can be changed; where it may not run it is stopped first. */
     @Override
     protected void holdBack() {
@@ -49,6 +59,19 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         if (listener != null && !(listener instanceof Guarded)) {
             container.setAsyncMessageListener(new Guarded<>(this, listener));
         }
+        AsyncErrorHandler<T> errorHandler = container.getErrorHandler();
+        if (errorHandler != null && !(errorHandler instanceof GuardedErrorHandler)) {
+            container.setErrorHandler(new GuardedErrorHandler<>(errorHandler));
+        }
+    }
+
+    @Override
+    protected void admit(@Nullable Object... arguments) {
+        try {
+            enter();
+        } catch (NotHolderException refused) {
+            throw new GuardedErrorHandler.Refusal(refused);
+        }
     }
 
     @Override
@@ -59,7 +82,7 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
     }
 
     /** The application's listener behind the guard; a refused message is one that failed, and is not acknowledged. */
-    private record Guarded<T>(ListenerContainer container, AsyncMessageListener<T> listener)
+    private record Guarded<T>(SqsContainer<T, ?, ?> container, AsyncMessageListener<T> listener)
             implements AsyncMessageListener<T>, TaskExecutorAware {
 
         @Override
@@ -81,18 +104,26 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
 
         private CompletableFuture<Void> handle(Supplier<CompletableFuture<Void>> handling) {
             try {
-                container.enter();
+                container.admit();
             } catch (NotHolderException e) {
                 return CompletableFuture.failedFuture(e);
             }
             try {
-                return container.awaitAsWell(
-                        Objects.requireNonNull(handling.get(), "The listener has returned no future"));
+                return container.awaitAsWell(call(handling).exceptionallyCompose(failure -> {
+                    container.refuseIfTermEnded(failure);
+                    return CompletableFuture.failedFuture(failure);
+                }));
+            } finally {
+                container.leave();
+            }
+        }
+
+        private static CompletableFuture<Void> call(Supplier<CompletableFuture<Void>> handling) {
+            try {
+                return Objects.requireNonNull(handling.get(), "The listener has returned no future");
             } catch (Throwable e) {
                 // As a failed future the container makes of it what it makes of any failure.
                 return CompletableFuture.failedFuture(e);
-            } finally {
-                container.leave();
             }
         }
     }

@@ -1,0 +1,56 @@
+package io.leasehold.spring;
+
+import java.lang.reflect.Modifier;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.ProxyFactory;
+
+/** Lets a listener handle messages while the lease is held. */
+record ListenerGuard(ListenerContainer container) implements MethodInterceptor {
+    private static final Set<String> HANDLING = Set.of("onMessage", "onMessageBatch", "onAmqpMessage", "received");
+
+    static boolean isOn(Object listener) {
+        return listener instanceof Advised proxy
+                && Stream.of(proxy.getAdvisors()).anyMatch(advisor -> advisor.getAdvice() instanceof ListenerGuard);
+    }
+
+    /** Creates a proxy with the interfaces of the listener, and with this guard as its first advice. */
+    Object proxy(Object listener, Consumer<ProxyFactory> customizer) {
+        ProxyFactory factory =
+                new ProxyFactory(interfacesOf(listener.getClass()).distinct().toArray(Class<?>[]::new));
+        factory.setTarget(listener);
+        customizer.accept(factory);
+        factory.addAdvice(0, this);
+        return factory.getProxy(listener.getClass().getClassLoader());
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation call) throws Throwable {
+        if (!HANDLING.contains(call.getMethod().getName())) {
+            return call.proceed();
+        }
+        container.admit(call.getArguments());
+        try {
+            return call.proceed();
+        } catch (Exception failure) {
+            container.refuseIfTermEnded(failure, call.getArguments());
+            throw failure;
+        } finally {
+            container.leave();
+        }
+    }
+
+    /** Those that every proxy can have. */
+    private static Stream<Class<?>> interfacesOf(Class<?> type) {
+        Stream<Class<?>> above = Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .flatMap(ListenerGuard::interfacesOf);
+        return type.isInterface() && !type.isSealed() && Modifier.isPublic(type.getModifiers())
+                ? Stream.concat(Stream.of(type), above)
+                : above;
+    }
+}
