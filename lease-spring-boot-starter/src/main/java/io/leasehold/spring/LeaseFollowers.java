@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.spring.internal.NamedListeners;
 import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
@@ -37,12 +38,11 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
  */
 @SuppressWarnings("deprecation")
 final class LeaseFollowers
-        implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ApplicationContextEvent>, Ordered {
+        implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ApplicationContextEvent>, Ordered, NamedListeners {
     /** Among listeners of the context's events: before scheduled methods, which begin with the same one. */
     static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseFollowers.class);
-    private static final String EVERY = "*";
     private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
 
     private final ApplicationContext context;
@@ -204,83 +204,26 @@ final class LeaseFollowers
      * @return the names of the containers that follow no lease
      */
     private synchronized Set<String> find(boolean complete) {
-        Set<String> twice = new HashSet<>();
-        Map<String, ListenerContainer> found = containers(twice);
-        Map<String, String> leaseOf = new LinkedHashMap<>();
-        for (LeaderLifecycle lifecycle : leases()) {
-            String lease = lifecycle.name();
-            for (String name : wanted(lifecycle, found.keySet())) {
-                String other = leaseOf.putIfAbsent(name, lease);
-                if (other != null) {
-                    throw new UnsuitableListenerException(
-                            "The listener '" + name + "' follows two leases, '" + other + "' and '" + lease + "'.",
-                            "Let it follow one of them, by lease.leases.*.listeners or @LeaderOnly.");
-                }
-                if (twice.contains(name)) {
-                    throw new UnsuitableListenerException(
-                            "Two listener containers are both named '" + name + "', and one of them follows the lease '"
-                                    + lease + "'.",
-                            "Give one of the listeners another id, or the bean another name.");
-                }
-                if (!lifecycle.followers().isFollowedBy(name, found.get(name))) {
-                    add(lifecycle, name, found, complete);
-                }
-            }
-        }
-        leases().forEach(lifecycle -> addAvailable(lifecycle, found, leaseOf));
-        Set<String> everywhere = new TreeSet<>(found.keySet());
-        everywhere.removeAll(leaseOf.keySet());
-        return everywhere;
-    }
-
-    private Map<String, ListenerContainer> containers(Set<String> twice) {
         if (known == null) {
             known = sources.orderedStream().toList();
         }
-        Map<String, ListenerContainer> found = new LinkedHashMap<>();
-        known.forEach(source -> source.containers().forEach(container -> {
-            if (found.putIfAbsent(container.name(), container) != null) {
-                twice.add(container.name());
-            }
-        }));
-        return found;
-    }
-
-    private Collection<String> wanted(LeaderLifecycle lifecycle, Set<String> found) {
-        Set<String> wanted = new LinkedHashSet<>(lifecycle.named());
-        wanted.removeIf(name -> name.startsWith(ListenerNames.IF_AVAILABLE));
-        if (wanted.remove(EVERY)) {
-            wanted.addAll(found);
+        ContainerAssignment assignment = new ContainerAssignment(context, known);
+        List<LeaderLifecycle> leases = leases();
+        for (LeaderLifecycle lease : leases) {
+            assignment.assign(lease, lease.named());
+            assignment.assign(lease, leaderOnly.listenersOf(lease));
         }
-        wanted.addAll(leaderOnly.listenersOf(lifecycle));
-        return wanted;
+        leases.forEach(assignment::assignAvailable);
+        assignment.apply(complete);
+        return assignment.unassigned();
     }
 
-    private void add(LeaderLifecycle lifecycle, String name, Map<String, ListenerContainer> found, boolean complete) {
-        ListenerContainer container = found.get(name);
-        if (container != null) {
-            lifecycle.followers().add(container);
-        } else if (context.containsBean(name) && context.isTypeMatch(name, SmartLifecycle.class)) {
-            lifecycle.followers().add(new ListenerContainer(name, context.getBean(name, SmartLifecycle.class)));
-        } else if (complete) {
-            throw new UnsuitableListenerException(
-                    "The listener '" + name + "' is to follow the lease '" + lifecycle.name()
-                            + "', but it is neither a listener's id nor the name of a lifecycle bean. Listener containers"
-                            + " found: " + found.keySet() + ".",
-                    "Correct the name in lease.listeners, or give the listener that id. If it is a method and no listener,"
-                            + " annotate it with @LeaderOnly.");
-        }
-    }
-
-    private static void addAvailable(
-            LeaderLifecycle lifecycle, Map<String, ListenerContainer> found, Map<String, String> leaseOf) {
-        found.forEach((name, container) -> {
-            if (lifecycle.named().contains(ListenerNames.IF_AVAILABLE + name)
-                    && leaseOf.putIfAbsent(name, lifecycle.name()) == null
-                    && !lifecycle.followers().isFollowedBy(name, container)) {
-                lifecycle.followers().add(container);
-            }
-        });
+    @Override
+    public List<String> namedFor(String lease) {
+        return leases().stream()
+                .filter(lifecycle -> lease.isEmpty() || lifecycle.name().equals(lease))
+                .flatMap(lifecycle -> lifecycle.named().stream())
+                .toList();
     }
 
     private static void requireHeldBack(LeaderLifecycle lifecycle) {

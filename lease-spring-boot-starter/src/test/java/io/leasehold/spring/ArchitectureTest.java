@@ -75,7 +75,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyItsPackageKnowsRabbit =
-            onlyKnows("rabbit", "com.rabbitmq..", "org.springframework.amqp..");
+            onlyKnows("rabbit|integration\\.RabbitEndpoint", "com.rabbitmq..", "org.springframework.amqp..");
 
     @ArchTest
     static final ArchRule onlyItsPackageKnowsKafka =
@@ -93,6 +93,12 @@ class ArchitectureTest {
             onlyKnows("integration", "org.springframework.integration..");
 
     @ArchTest
+static final ArchRule onlyItsEndpointKnowsPubSub = onlyKnows("integration\\.PubSubEndpoint", "com.google..");
+
+@ArchTest
+static final ArchRule onlyItsClassesKnowSpringCloudStream = onlyKnows("integration\\.(StreamBind|.*\\$StreamConfiguration)", "org.springframework.cloud..");
+
+@ArchTest
     static final ArchRule onlyItsPackageAndItsStoresKnowRedis = onlyKnows(
             "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|RedisBackEnd)",
             "org.springframework.data.redis..",

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.LeaseSettings;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerContainer;
@@ -53,7 +54,9 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         context.getBeanProvider(ListenerSource.class).stream()
                 .flatMap(ListenerSource::containers)
                 .filter(container -> !(container instanceof OptionalContainer optional && optional.isUnused()))
-                .map(ListenerContainer::name)
+                // That release knew endpoints only by their role.
+                .filter(container -> !(container instanceof EndpointContainer) || container.name().startsWith(ListenerNames.ROLE))
+.map(ListenerContainer::name)
                 .forEach(everywhere::add);
         leases.forEach(lease -> followers(lease).forEach(everywhere::remove));
 

@@ -1,57 +1,56 @@
 package io.leasehold.spring.integration;
 
-import io.leasehold.spring.ListenerContainer;
-import java.util.function.Consumer;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.NotHolderException;
+import java.util.Set;
+import java.util.Collections;
 import org.jspecify.annotations.Nullable;
-import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
-import org.springframework.integration.endpoint.AbstractEndpoint;
-import org.springframework.integration.endpoint.MessageProducerSupport;
-import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
-import org.springframework.integration.gateway.MessagingGatewaySupport;
-import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
+import org.springframework.messaging.Message;
+import java.util.IdentityHashMap;
 
-/**
- * The guard between one endpoint that brings messages in and its channel. It is not in the channel itself, into which others
- * may send as well. A reactive channel takes a whole flow at once instead of messages, and is left unguarded.
- */
-record IntegrationChannel(ListenerContainer container, MessageChannel channel) implements MessageChannel {
+/** The guard between one inbound endpoint and its channel. It is not in the channel itself, into which others may send as well. */
+record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageChannel channel) implements MessageChannel {
 
-    /**
-     * Puts the guard before the channel of an inbound adapter or gateway, where it is not yet; an endpoint that consumes from
-     * a channel brings nothing in.
-     */
-    static void guard(AbstractEndpoint endpoint, ListenerContainer container) {
-        if (endpoint instanceof MessageProducerSupport producer) {
-            guard(producer.getOutputChannel(), producer::setOutputChannel, container);
-        } else if (endpoint instanceof SourcePollingChannelAdapter poller) {
-            guard(poller.getOutputChannel(), poller::setOutputChannel, container);
-        } else if (endpoint instanceof MessagingGatewaySupport gateway) {
-            guard(gateway.getRequestChannel(), gateway::setRequestChannel, container);
+    /** The exception among the causes that says that this instance doesn't lead. Null for any other failure. */
+    static @Nullable RuntimeException refusalIn(Throwable failure) {
+        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (Throwable cause = failure; cause != null && seen.add(cause); cause = cause.getCause()) {
+            if (cause instanceof NotHolderException || cause instanceof StateFenceException) {
+                return (RuntimeException) cause;
+            }
         }
+        return null;
     }
 
-    private static void guard(
-            @Nullable MessageChannel channel, Consumer<MessageChannel> place, ListenerContainer container) {
-        if (channel != null
-                && !(channel instanceof IntegrationChannel)
-                && !(channel instanceof ReactiveStreamsSubscribableChannel)) {
-            place.accept(new IntegrationChannel(container, channel));
-        }
-    }
-
-    /**
-     * Sends if the lease is held.
-     *
-     * @throws io.leasehold.NotHolderException when it is not: the source learns that the message was not taken
-     */
+    /** Sends if the lease is held. A message that is refused, here or by its handler, goes back to its source. */
     @Override
     public boolean send(Message<?> message, long timeout) {
-        container.enter();
+        if ((group.isStopping() || !source.isActive()) && source.givesBackPrefetched(message)) {
+            return true;
+        }
         try {
+            return sendAsLeader(message, timeout);
+        } catch (RuntimeException failure) {
+            RuntimeException refusal = refusalIn(failure);
+            if (refusal == null) {
+                throw failure;
+            }
+            source.giveBack(message, refusal);
+            return true;
+        }
+    }
+
+    private boolean sendAsLeader(Message<?> message, long timeout) {
+        group.enter();
+        try {
+            // Checked after the message is counted, so that its consumers can't be stopped in between.
+            if (group.hasStoppedConsumers() && !source.isActive()) {
+                throw new NotHolderException("Listener " + group.name() + " received a message after it was stopped");
+            }
             return channel.send(message, timeout);
         } finally {
-            container.leave();
+            group.leave();
         }
     }
 

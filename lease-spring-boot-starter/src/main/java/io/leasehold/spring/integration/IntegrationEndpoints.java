@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import org.springframework.context.ApplicationContext;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.ListenerNames;
@@ -25,92 +26,41 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
  * strict pairs and never on a thread of the lease: granted once all have started, revoked once all have stopped. Its role
  * controller hears these events, and would stop all endpoints at once, with messages on their way between them.
  */
-final class IntegrationEndpoints extends ListenerContainer {
+final class IntegrationEndpoints extends EndpointGroup {
     private static final Logger LOG = LoggerFactory.getLogger(IntegrationEndpoints.class);
 
     private final ApplicationEventPublisher events;
     private final String role;
-    private final List<AbstractEndpoint> endpoints;
     private volatile boolean granted;
-    private volatile boolean stopping;
 
-    /** Of one role, of which there is at least one endpoint. */
-    IntegrationEndpoints(String role, List<AbstractEndpoint> ofRole, ApplicationEventPublisher events) {
-        super(ListenerNames.ROLE + role, ofRole.get(0));
+    IntegrationEndpoints(String role, AbstractEndpoint first, ApplicationContext context) {
+        super(ListenerNames.ROLE + role, first, true, context);
         this.role = role;
-        this.endpoints = ofRole.stream()
-                .sorted(Comparator.comparingInt(Phased::getPhase))
-                .toList();
-        this.events = events;
+        this.events = context;
     }
 
-    @Override
-    protected void holdBack() {
-        for (AbstractEndpoint endpoint : endpoints) {
-            endpoint.setAutoStartup(false);
-            IntegrationChannel.guard(endpoint, this);
-        }
-    }
-
-    @Override
-    protected boolean startsByItself() {
-        return endpoints.stream().anyMatch(SmartLifecycle::isAutoStartup);
-    }
-
-    /** While it is being stopped it counts as stopped already: whoever waits for that waits for the callback too. */
     @Override
     protected boolean isRunning() {
-        return granted || (!stopping && endpoints.stream().anyMatch(SmartLifecycle::isRunning));
+        return granted || super.isRunning();
     }
 
     @Override
     protected void start() {
-        endpoints.forEach(SmartLifecycle::start);
+        super.start();
         granted = true;
         publish(new OnGrantedEvent(this, new LeaseContext(lease(), role), role));
     }
 
     @Override
     protected void stop(Runnable whenStopped) {
-        stopping = true;
         boolean revoked = granted;
         granted = false;
-        try {
-            List<AbstractEndpoint> reversed = new ArrayList<>(endpoints);
-            Collections.reverse(reversed);
-            for (AbstractEndpoint endpoint : reversed) {
-                stop(endpoint);
-                // What a source has sent may be on its way to those that are stopped next.
-                awaitQuiet();
-            }
+        super.stop(() -> {
             if (revoked) {
                 publish(new OnRevokedEvent(this, new LeaseContext(lease(), role), role));
             }
-        } finally {
-            stopping = false;
-        }
-        whenStopped.run();
-    }
-
-    private void stop(AbstractEndpoint endpoint) {
-        try {
-            if (endpoint instanceof AbstractPollingEndpoint polling) {
-                // It would interrupt the message at hand.
-                long usual = polling.getMaxMessagesPerPoll();
-                polling.setMaxMessagesPerPoll(0);
-                try {
-                    awaitQuiet();
-                    polling.stop();
-                } finally {
-                    polling.setMaxMessagesPerPoll(usual);
-                }
-            } else {
-                endpoint.stop();
-            }
-        } catch (RuntimeException e) {
-            // It still counts as running, and so is stopped again.
-            LOG.warn("Endpoint {} of role {} could not be stopped", endpoint.getComponentName(), role, e);
-        }
+            whenStopped.run();
+        });
     }
 
     private void publish(ApplicationEvent event) {

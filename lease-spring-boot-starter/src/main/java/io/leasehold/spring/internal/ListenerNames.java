@@ -2,6 +2,9 @@ package io.leasehold.spring.internal;
 
 /** Prefixes in the names of the listeners that follow a lease. */
 public final class ListenerNames {
+    /** Stands for every listener container. */
+    public static final String EVERY = "*";
+
     /** Precedes the role of Spring Integration endpoints. */
     public static final String ROLE = "role:";
 

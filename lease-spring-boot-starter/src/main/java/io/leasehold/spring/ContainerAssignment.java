@@ -1,0 +1,142 @@
+package io.leasehold.spring;
+
+import java.util.stream.Collectors;
+import java.util.Collections;
+import java.util.Collection;
+import java.util.stream.Stream;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.List;
+import io.leasehold.spring.internal.ListenerNames;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import io.leasehold.spring.internal.EndpointContainer;
+/** Resolves listener names to the containers that exist now, and assigns each to at most one lease. Used once, by one thread. */
+@SuppressWarnings("deprecation")
+final class ContainerAssignment {
+    private final ApplicationContext context;
+    private final Map<String, ListenerContainer> found = new LinkedHashMap<>();
+    private final Set<String> ambiguous = new HashSet<>();
+    private final Map<String, LeaderLifecycle> assigned = new LinkedHashMap<>();
+
+    ContainerAssignment(ApplicationContext context, List<ListenerSource> sources) {
+        this.context = context;
+        List<ListenerContainer> all = sources.stream().<ListenerContainer>flatMap(ListenerSource::containers).toList();
+        for (ListenerContainer container : all) {
+            if (matchesWildcard(container) && found.putIfAbsent(container.name(), container) != null) {
+                ambiguous.add(container.name());
+            }
+        }
+        // A listener's id takes precedence over the bean name of a flow or an endpoint that "*" doesn't select.
+        all.forEach(container -> found.putIfAbsent(container.name(), container));
+    }
+
+    void assign(LeaderLifecycle lease, Collection<String> names) {
+        for (String name : names) {
+            if (name.equals(ListenerNames.EVERY)) {
+                wildcard().forEach(each -> assignOne(lease, each));
+            } else if (!name.startsWith(ListenerNames.IF_AVAILABLE)) {
+                assignOne(lease, withoutAlias(name));
+            }
+        }
+    }
+
+    /** Assigns the optional names that no other lease has taken. */
+    void assignAvailable(LeaderLifecycle lease) {
+        for (String name : found.keySet()) {
+            if (lease.named().contains(ListenerNames.IF_AVAILABLE + name) && conflict(lease, name).isEmpty()) {
+                assigned.put(name, lease);
+            }
+        }
+    }
+
+    /**
+     * Adds the new containers to their leases.
+     *
+     * @param complete whether everything that is named has to exist
+     */
+    void apply(boolean complete) {
+        assigned.forEach((name, lease) -> {
+            if (!isCovered(name) && !lease.followers().isFollowedBy(name, found.get(name))) {
+                add(lease, name, complete);
+            }
+        });
+    }
+
+    /** The names of the containers that run on every instance. */
+    Set<String> unassigned() {
+        return wildcard().filter(name -> !assigned.containsKey(name) && !isCovered(name)).collect(Collectors.toSet());
+    }
+
+    private Stream<String> wildcard() {
+        return found.values().stream()
+                .filter(ContainerAssignment::matchesWildcard)
+                .map(ListenerContainer::name);
+    }
+
+    private static boolean matchesWildcard(ListenerContainer container) {
+return !(container instanceof EndpointContainer group) || group.matchesWildcard();
+}
+
+private String withoutAlias(String name) {
+        return found.containsKey(name) ? name : Stream.of(context.getAliases(name)).filter(found::containsKey).findFirst().orElse(name);
+    }
+
+    private void assignOne(LeaderLifecycle lease, String name) {
+        conflict(lease, name).ifPresent(other -> {
+            throw new UnsuitableListenerException(
+                    "The listener '" + name + "' follows two leases, '" + other.getValue().name() + "' and '" + lease.name() + "'."
+                            + (other.getKey().equals(name) ? "" : " It shares an endpoint with '" + other.getKey() + "'."),
+                    "Let it follow one of them, by lease.leases.*.listeners or @LeaderOnly.");
+        });
+        if (ambiguous.contains(name)) {
+            throw new UnsuitableListenerException(
+                    "Two listener containers are both named '" + name + "', and one of them follows the lease '"
+                            + lease.name() + "'.",
+                    "Give one of the listeners another id, or the bean another name.");
+        }
+        assigned.put(name, lease);
+    }
+
+    private Optional<Map.Entry<String, LeaderLifecycle>> conflict(LeaderLifecycle lease, String name) {
+        return assigned.entrySet().stream()
+                .filter(other -> !other.getValue().equals(lease))
+                .filter(other -> other.getKey().equals(name) || !Collections.disjoint(endpoints(other.getKey()), endpoints(name)))
+                .findFirst();
+    }
+
+    /** Whether another assigned container has all endpoints of this one. A role is never covered: it publishes events. */
+    private boolean isCovered(String name) {
+        List<?> own = endpoints(name);
+        return !own.isEmpty() && !name.startsWith(ListenerNames.ROLE)
+                && assigned.keySet().stream()
+                        .filter(other -> endpoints(other).containsAll(own))
+                        .anyMatch(other -> other.startsWith(ListenerNames.ROLE)
+                                || endpoints(other).size() > own.size()
+                                || !assigned.containsKey(name)
+                                || other.compareTo(name) < 0);
+    }
+
+    private List<?> endpoints(String name) {
+        return found.get(name) instanceof EndpointContainer group ? group.endpoints() : List.of();
+    }
+
+    private void add(LeaderLifecycle lease, String name, boolean complete) {
+        ListenerContainer container = found.get(name);
+        if (container != null) {
+            lease.followers().add(container);
+        } else if (context.containsBean(name) && context.isTypeMatch(name, SmartLifecycle.class)) {
+            lease.followers().add(new ListenerContainer(name, context.getBean(name, SmartLifecycle.class)));
+        } else if (complete) {
+            throw new UnsuitableListenerException(
+                    "The listener '" + name + "' is to follow the lease '" + lease.name()
+                            + "', but it is neither a listener's id nor the name of a lifecycle bean. Listener containers"
+                            + " found: " + found.keySet() + ".",
+                    "Correct the name in lease.listeners, or give the listener that id. If it is a method and no listener,"
+                            + " annotate it with @LeaderOnly.");
+        }
+    }
+}

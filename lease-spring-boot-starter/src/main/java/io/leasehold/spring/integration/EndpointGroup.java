@@ -1,0 +1,184 @@
+package io.leasehold.spring.integration;
+
+import org.slf4j.Logger;
+import java.util.Collections;
+import java.util.Collection;
+import java.util.Comparator;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import io.leasehold.spring.ListenerContainer;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.integration.endpoint.AbstractPollingEndpoint;
+import io.leasehold.spring.internal.EndpointContainer;
+import org.springframework.context.Phased;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+/**
+ * Endpoints that follow a lease as one container. They start in the order of their phases. Sources stop first, so that their
+ * last messages still find their consumers.
+ */
+class EndpointGroup extends ListenerContainer implements EndpointContainer {
+    private static final Logger LOG = LoggerFactory.getLogger(EndpointGroup.class);
+
+    /** A message that the application never acknowledges keeps a Pub/Sub client from ending for an hour. */
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
+
+    private final BeanFactory beans;
+    private final boolean matchesWildcard;
+    private final Map<AbstractEndpoint, InboundEndpoint> sources = new ConcurrentHashMap<>();
+    private volatile List<AbstractEndpoint> endpoints = List.of();
+    private volatile boolean followed;
+    private volatile boolean stopping;
+    private volatile boolean stoppedConsumers;
+
+    /** The lifecycle only identifies the container. */
+    EndpointGroup(String name, SmartLifecycle identity, boolean matchesWildcard, BeanFactory beans) {
+        super(name, identity);
+        this.matchesWildcard = matchesWildcard;
+        this.beans = beans;
+    }
+
+    @Override
+    public final List<AbstractEndpoint> endpoints() {
+        return endpoints;
+    }
+
+    final void setEndpoints(Collection<AbstractEndpoint> current) {
+        endpoints = current.stream().sorted(Comparator.comparingInt(Phased::getPhase)).toList();
+        sources.keySet().retainAll(current);
+    }
+
+    @Override
+    public final boolean matchesWildcard() {
+        return matchesWildcard;
+    }
+
+    final boolean isFollowed() {
+        return followed;
+    }
+
+    final boolean isStopping() {
+        return stopping;
+    }
+
+    final boolean hasStoppedConsumers() {
+        return stoppedConsumers;
+    }
+
+    final Collection<InboundEndpoint> sources() {
+        return sources.values();
+    }
+
+    /** What the user has to ensure, because the guard can't. */
+    List<String> advice() {
+        return sources().stream().map(source -> source.advice(false)).filter(Objects::nonNull).toList();
+    }
+
+    @Override
+    protected void holdBack() {
+        followed = true;
+        for (AbstractEndpoint endpoint : endpoints) {
+            endpoint.setAutoStartup(false);
+            if (InboundEndpoint.isInbound(endpoint)) {
+                guard(endpoint);
+            }
+        }
+    }
+
+    final InboundEndpoint guard(AbstractEndpoint endpoint) {
+        InboundEndpoint source = sources.computeIfAbsent(endpoint, added -> InboundEndpoint.of(added, beans));
+        source.guard(this);
+        return source;
+    }
+
+    @Override
+    protected boolean startsByItself() {
+        return endpoints.stream().anyMatch(SmartLifecycle::isAutoStartup);
+    }
+
+    @Override
+    protected boolean isRunning() {
+        return !stopping && endpoints.stream().anyMatch(SmartLifecycle::isRunning);
+    }
+
+    @Override
+    protected @Nullable String failure() {
+        return sources().stream().map(InboundEndpoint::failure).filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    @Override
+    protected void start() {
+        sources().forEach(InboundEndpoint::beforeStart);
+        endpoints.forEach(SmartLifecycle::start);
+        stoppedConsumers = false;
+    }
+
+    @Override
+    protected void stop(Runnable whenStopped) {
+        stopping = true;
+        try {
+            stopEndpoints();
+            awaitFlush();
+        } finally {
+            stopping = false;
+        }
+        whenStopped.run();
+    }
+
+    private void stopEndpoints() {
+        List<AbstractEndpoint> reversed = new ArrayList<>(endpoints);
+        Collections.reverse(reversed);
+        Map<AbstractPollingEndpoint, Long> paused = new HashMap<>();
+        try {
+            // All sources before the first wait: while one of them runs, the group may never be quiet.
+            for (AbstractEndpoint endpoint : reversed) {
+                if (endpoint instanceof SourcePollingChannelAdapter poller) {
+                    // Its stop would interrupt the current message.
+                    paused.put(poller, poller.getMaxMessagesPerPoll());
+                    poller.setMaxMessagesPerPoll(0);
+                } else if (InboundEndpoint.isInbound(endpoint)) {
+                    stop(endpoint);
+                }
+            }
+            awaitQuiet();
+            paused.keySet().forEach(this::stop);
+        } finally {
+            paused.forEach(AbstractPollingEndpoint::setMaxMessagesPerPoll);
+        }
+        reversed.removeIf(InboundEndpoint::isInbound);
+        stoppedConsumers = !reversed.isEmpty();
+        awaitQuiet();
+        reversed.forEach(this::stop);
+    }
+
+    private void stop(AbstractEndpoint endpoint) {
+        try {
+            endpoint.stop();
+        } catch (RuntimeException e) {
+            // It still counts as running, and so is stopped again.
+            LOG.warn("Endpoint {} of listener {} could not be stopped", endpoint.getComponentName(), name(), e);
+        }
+    }
+
+    /** Otherwise a shutdown could close the connection first, and handled messages would be delivered again. */
+    private void awaitFlush() {
+        long timeoutNs = Math.min(FLUSH_TIMEOUT.toNanos(), lease().settings().drainTimeout().toNanos() / 2);
+        long begunNs = System.nanoTime();
+        waitWhile(() -> isFlushing() && System.nanoTime() - begunNs < timeoutNs);
+        if (isFlushing()) {
+            LOG.warn("Listener {} has stopped with unacknowledged messages, which the next leader gets late. Ack or nack every message in its handler", name());
+        }
+    }
+
+    private boolean isFlushing() {
+        return sources().stream().anyMatch(InboundEndpoint::isFlushing);
+    }
+}

@@ -1,0 +1,165 @@
+package io.leasehold.spring.integration;
+
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import java.util.Objects;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
+import org.springframework.integration.gateway.MessagingGatewaySupport;
+import org.springframework.messaging.MessageChannel;
+import org.springframework.messaging.Message;
+import org.springframework.integration.StaticMessageHeaderAccessor;
+import org.springframework.integration.acks.AcknowledgmentCallback;
+import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.util.ClassUtils;
+
+/** An adapter or gateway that brings messages in. A subclass knows how its broker takes a message back. */
+class InboundEndpoint {
+    private static final String INTEGRATION = "org.springframework.integration.";
+
+    private final AbstractEndpoint endpoint;
+
+    InboundEndpoint(AbstractEndpoint endpoint) {
+        this.endpoint = endpoint;
+    }
+
+    /** Chooses by class name, because the libraries are optional. */
+    static InboundEndpoint of(AbstractEndpoint endpoint, BeanFactory beans) {
+        if (hasClass(endpoint, "com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter")) {
+            return new PubSubEndpoint(endpoint, beans);
+        }
+        if (isFrom(endpoint, "amqp")) {
+            return new RabbitEndpoint(endpoint);
+        }
+        return isFrom(endpoint, "kafka") ? new KafkaEndpoint(endpoint) : new InboundEndpoint(endpoint);
+    }
+
+    static boolean isInbound(AbstractEndpoint endpoint) {
+        return endpoint instanceof MessageProducerSupport
+                || endpoint instanceof SourcePollingChannelAdapter
+                || endpoint instanceof MessagingGatewaySupport;
+    }
+
+    /** Whether it serves the clients or the events of its own instance, which no other instance would receive. */
+    static boolean isLocal(AbstractEndpoint endpoint) {
+        return endpoint instanceof MessagingGatewaySupport
+                ? !isFrom(endpoint, "amqp", "jms", "kafka", "redis")
+                : isFrom(endpoint, "event", "ip", "jmx", "syslog", "websocket");
+    }
+
+    private static boolean isFrom(AbstractEndpoint endpoint, String... modules) {
+        return Stream.of(modules).anyMatch(module -> hasClass(endpoint, INTEGRATION + module + "."));
+    }
+
+    private static boolean hasClass(AbstractEndpoint endpoint, String prefix) {
+        return Stream.<Class<?>>iterate(endpoint.getClass(), Objects::nonNull, Class::getSuperclass)
+                .anyMatch(type -> type.getName().startsWith(prefix));
+    }
+
+    /** The channel that an inbound endpoint sends to, without the guard. Null for other endpoints. */
+    static @Nullable MessageChannel channelOf(AbstractEndpoint endpoint) {
+        MessageChannel channel = null;
+        if (endpoint instanceof MessageProducerSupport producer) {
+            channel = producer.getOutputChannel();
+        } else if (endpoint instanceof SourcePollingChannelAdapter poller) {
+            channel = poller.getOutputChannel();
+        } else if (endpoint instanceof MessagingGatewaySupport gateway) {
+            channel = gateway.getRequestChannel();
+        }
+        return channel instanceof IntegrationChannel guard ? guard.channel() : channel;
+    }
+
+    final boolean isActive() {
+        return endpoint.isActive();
+    }
+
+    /** Guards the output channel and the error channel, unless they are guarded already. */
+    final void guard(EndpointGroup group) {
+        if (endpoint instanceof MessageProducerSupport producer) {
+            guardErrors(producer.getErrorChannel(), producer::setErrorChannel);
+            guardOutput(producer.getOutputChannel(), producer::setOutputChannel, group);
+        } else if (endpoint instanceof SourcePollingChannelAdapter poller) {
+            guardOutput(poller.getOutputChannel(), poller::setOutputChannel, group);
+        } else if (endpoint instanceof MessagingGatewaySupport gateway) {
+            // A server's error flow answers the client, and acknowledges nothing.
+            if (!isFrom(endpoint, "http", "webflux", "ws", "rsocket", "grpc", "ip")) {
+                guardErrors(gateway.getErrorChannel(), gateway::setErrorChannel);
+            }
+            guardOutput(gateway.getRequestChannel(), gateway::setRequestChannel, group);
+        }
+    }
+
+    private void guardOutput(@Nullable MessageChannel channel, Consumer<MessageChannel> place, EndpointGroup group) {
+        // A reactive channel takes a whole flow at once instead of messages.
+        if (channel != null && !(channel instanceof IntegrationChannel) && !(channel instanceof ReactiveStreamsSubscribableChannel)) {
+            place.accept(new IntegrationChannel(group, this, channel));
+        }
+    }
+
+    private void guardErrors(@Nullable MessageChannel channel, Consumer<MessageChannel> place) {
+        if (channel != null && !(channel instanceof ErrorGuard)) {
+            place.accept(new ErrorGuard(this, channel));
+        }
+    }
+
+    /** Throws if an error message reports a refusal. An error flow that took it would acknowledge the refused message. */
+    final void rethrowRefusal(Message<?> error) {
+        RuntimeException refusal = error.getPayload() instanceof Throwable failure ? IntegrationChannel.refusalIn(failure) : null;
+        if (refusal != null) {
+            raise(refusal);
+        }
+    }
+
+    /** Gives a refused message back. Returns normally only if the endpoint can no longer acknowledge it. */
+    void giveBack(Message<?> message, RuntimeException refusal) {
+        AcknowledgmentCallback callback = StaticMessageHeaderAccessor.getAcknowledgmentCallback(message);
+        if (callback != null && !callback.isAcknowledged()) {
+            // After an exception, a poller would reject the message, which discards it.
+            callback.acknowledge(AcknowledgmentCallback.Status.REQUEUE);
+        }
+        raise(refusal);
+    }
+
+    /** Throws what makes the source deliver the message again. */
+    void raise(RuntimeException refusal) {
+        throw refusal;
+    }
+
+    /** Offers a message that arrives during or after a stop. Returns whether it went back to the source. */
+    boolean givesBackPrefetched(Message<?> message) {
+        return false;
+    }
+
+    /** What the user has to ensure, because the guard can't. Null for nothing. */
+    @Nullable String advice(boolean isBinding) {
+        return isBinding ? "Its binder gets an exception for a refused message. Check that it then delivers the message again" : null;
+    }
+
+    void beforeStart() {}
+
+    /** Why the endpoint no longer receives messages. Null if no failure is known. */
+    @Nullable String failure() {
+        return null;
+    }
+
+    /** Whether the stopped endpoint still has acknowledgements to send. */
+    boolean isFlushing() {
+        return false;
+    }
+
+    private record ErrorGuard(InboundEndpoint source, MessageChannel channel) implements MessageChannel {
+        @Override
+        public boolean send(Message<?> error, long timeout) {
+            source.rethrowRefusal(error);
+            return channel.send(error, timeout);
+        }
+
+        @Override
+        public String toString() {
+            return channel.toString();
+        }
+    }
+}

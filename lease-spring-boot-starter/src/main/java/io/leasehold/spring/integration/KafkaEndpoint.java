@@ -1,0 +1,43 @@
+package io.leasehold.spring.integration;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+/** An inbound endpoint for Kafka. */
+final class KafkaEndpoint extends InboundEndpoint {
+    private volatile boolean ended;
+
+    KafkaEndpoint(AbstractEndpoint endpoint) {
+        super(endpoint);
+    }
+
+    @Override
+    void raise(RuntimeException refusal) {
+        ended = true;
+        throw new RefusedRecord(refusal);
+    }
+
+    @Override
+    void beforeStart() {
+        ended = false;
+    }
+
+    @Override
+    @Nullable String failure() {
+        return ended ? "a refused record has ended the Kafka consumer" : null;
+    }
+
+    @Override
+    String advice(boolean isBinding) {
+        return "Unless its container has stopImmediate set, a hand-over waits for all polled records, and may repeat them"
+                + (isBinding ? "" : ". If it has a retry recoverer, that has to rethrow an Error among the causes, or a refused record is lost");
+    }
+
+    /** Ends the consumer without a commit. After an exception, the container's error handler would skip the record. */
+    private static final class RefusedRecord extends Error {
+        private static final long serialVersionUID = 1L;
+
+        RefusedRecord(RuntimeException refusal) {
+            super(refusal.getMessage(), refusal);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+package io.leasehold.spring.integration;
+
+import org.springframework.amqp.ImmediateRequeueAmqpException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+/** An inbound endpoint for RabbitMQ. */
+final class RabbitEndpoint extends InboundEndpoint {
+
+    RabbitEndpoint(AbstractEndpoint endpoint) {
+        super(endpoint);
+    }
+
+    /** Requeues even if the container discards or dead-letters failed messages, as the binder's does. */
+    @Override
+    void raise(RuntimeException refusal) {
+        throw new ImmediateRequeueAmqpException(refusal);
+    }
+
+    @Override
+    @Nullable String advice(boolean isBinding) {
+        return isBinding ? null : "If it has a retry recoverer, that has to rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost";
+    }
+}

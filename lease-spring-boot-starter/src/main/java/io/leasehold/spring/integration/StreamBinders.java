@@ -1,0 +1,62 @@
+package io.leasehold.spring.integration;
+
+import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.cloud.stream.binder.DefaultBinderFactory;
+import org.springframework.cloud.stream.binder.Binder;
+import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.integration.core.MessageProducer;
+import org.springframework.cloud.stream.config.ConsumerEndpointCustomizer;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.cloud.stream.binder.AbstractMessageChannelBinder;
+/**
+ * Observes the consumer endpoints that binders create. They aren't beans, and a binder shows them only to its one {@link
+ * ConsumerEndpointCustomizer}. The application's own customizer is still called.
+ */
+final class StreamBinders implements DefaultBinderFactory.Listener {
+    private static final ThreadLocal<@Nullable AbstractEndpoint> CREATED = new ThreadLocal<>();
+
+    private final List<ConfigurableApplicationContext> unobserved = new ArrayList<>();
+    private boolean observing;
+
+    /** The endpoint of the binding that this thread has just created. */
+    static @Nullable AbstractEndpoint takeCreated() {
+        AbstractEndpoint endpoint = CREATED.get();
+        CREATED.remove();
+        return endpoint;
+    }
+
+    @Override
+    public synchronized void afterBinderContextInitialized(String name, ConfigurableApplicationContext binderContext) {
+        unobserved.add(binderContext);
+        if (observing) {
+            observe();
+        }
+    }
+
+    /** Binders stay untouched until a binding follows a lease. */
+    synchronized void observe() {
+        observing = true;
+        unobserved.forEach(StreamBinders::customize);
+        unobserved.clear();
+    }
+
+    @SuppressWarnings("unchecked")
+    static void customize(ConfigurableApplicationContext context) {
+        for (String name : context.getBeanNamesForType(Binder.class)) {
+            if (context.getBean(name) instanceof AbstractMessageChannelBinder<?, ?, ?> binder) {
+                List<ConsumerEndpointCustomizer<MessageProducer>> injected = Stream.of(context.getBeanFactory().getDependenciesForBean(name))
+                        .filter(bean -> context.containsBean(bean) && context.isTypeMatch(bean, ConsumerEndpointCustomizer.class))
+                        .map(bean -> (ConsumerEndpointCustomizer<MessageProducer>) context.getBean(bean))
+                        .toList();
+                binder.setConsumerEndpointCustomizer((endpoint, destination, group) -> {
+                    injected.forEach(customizer -> customizer.configure(endpoint, destination, group));
+                    CREATED.set(endpoint instanceof MessageProducerSupport producer ? producer : null);
+                });
+            }
+        }
+    }
+}

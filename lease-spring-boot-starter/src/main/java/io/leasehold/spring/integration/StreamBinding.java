@@ -1,0 +1,132 @@
+package io.leasehold.spring.integration;
+
+import java.util.stream.Stream;
+import java.util.Objects;
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.context.ApplicationContext;
+import org.springframework.messaging.support.ChannelInterceptor;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageChannel;
+import org.springframework.messaging.support.InterceptableChannel;
+import org.springframework.util.StringUtils;
+import org.springframework.cloud.stream.config.BindingServiceProperties;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import io.leasehold.spring.UnsuitableListenerException;
+
+/** An input binding of Spring Cloud Stream. Its binder creates an endpoint for each destination, possibly after the election. */
+@SuppressWarnings("deprecation")
+final class StreamBinding extends EndpointGroup {
+    /** Spring Cloud Bus has to reach every instance. */
+    private static final String BUS = "springCloudBusInput";
+
+    private final StreamBindings bindings;
+    private final BindingServiceProperties properties;
+    private final ApplicationContext context;
+    private final Object lock = new Object();
+    private volatile boolean started;
+    private volatile boolean unsupported;
+
+    StreamBinding(String name, StreamBindings bindings, BindingServiceProperties properties, ApplicationContext context) {
+        super(name, bindings, !name.equals(BUS) && properties.getConsumerProperties(name).isAutoStartup(), context);
+        this.bindings = bindings;
+        this.properties = properties;
+        this.context = context;
+    }
+
+    @Override
+    protected void holdBack() {
+        if (!isFollowed()) {
+            properties.getConsumerProperties(name()).setAutoStartup(false);
+            bindings.observeBinders();
+        }
+        super.holdBack();
+    }
+
+    /** Takes over an endpoint that the binder has created. Null if the binder didn't show it. */
+    void bound(@Nullable AbstractEndpoint endpoint) {
+        if (endpoint == null) {
+            unsupported = true;
+            return;
+        }
+        synchronized (lock) {
+            endpoint.setAutoStartup(false);
+            guardErrorChannels(guard(endpoint));
+            setEndpoints(Stream.concat(endpoints().stream(), Stream.of(endpoint)).toList());
+            if (started) {
+                endpoint.start();
+            }
+        }
+    }
+
+    /** After its retries, a binder sends to this channel directly. Its subscribers discard or dead-letter the message. */
+    private void guardErrorChannels(InboundEndpoint source) {
+        for (String bean : context.getBeanDefinitionNames()) {
+            if (bean.endsWith("." + name() + ".errors") && context.getBean(bean) instanceof InterceptableChannel errors) {
+                errors.addInterceptor(0, new ChannelInterceptor() {
+                    @Override
+                    public Message<?> preSend(Message<?> error, MessageChannel channel) {
+                        source.rethrowRefusal(error);
+                        return error;
+                    }
+                });
+            }
+        }
+    }
+
+    void requireSupported() {
+        if (unsupported) {
+            throw new UnsuitableListenerException(
+                    "The binding '" + name() + "' is to follow the lease, but its binder doesn't show its consumer endpoint.",
+                    "If a BinderCustomizer sets a ConsumerEndpointCustomizer, define that as a bean instead. Otherwise, take the binding out of lease.listeners.");
+        }
+    }
+
+    @Override
+    List<String> advice() {
+        List<String> advice = new ArrayList<>();
+        sources().stream().map(source -> source.advice(true)).filter(Objects::nonNull).forEach(advice::add);
+        if (!StringUtils.hasText(properties.getGroup(name()))) {
+            advice.add("It has no group. Unless all instances share one subscription, a hand-over loses or repeats messages. Set spring.cloud.stream.bindings." + name() + ".group");
+        }
+        if (bindings.isReactive(name())) {
+            advice.add("Its function is reactive. A hand-over doesn't wait for its messages, and can't give them back. Use a function that takes one message");
+        }
+        return advice;
+    }
+
+    @Override
+    protected boolean isRunning() {
+        return super.isRunning() || (started && endpoints().isEmpty());
+    }
+
+    @Override
+    protected @Nullable String failure() {
+        return endpoints().isEmpty() ? "its binder hasn't created the consumer" : super.failure();
+    }
+
+    @Override
+    protected void start() {
+        synchronized (lock) {
+            super.start();
+            started = true;
+        }
+    }
+
+    @Override
+    protected void stop(Runnable whenStopped) {
+        synchronized (lock) {
+            started = false;
+        }
+        super.stop(whenStopped);
+    }
+
+    /** Forgets the endpoints, which a stopped context has destroyed. */
+    void unbound() {
+        synchronized (lock) {
+            started = false;
+            setEndpoints(List.of());
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.leasehold.spring;
+
+import java.util.function.Consumer;
+import org.springframework.context.annotation.Bean;
+import org.springframework.integration.annotation.ServiceActivator;
+import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
+import org.springframework.stereotype.Component;
+import org.springframework.core.env.Environment;
+import org.springframework.messaging.Message;
+import org.springframework.context.annotation.Import;
+import com.google.cloud.spring.pubsub.integration.AckMode;
+import org.springframework.integration.channel.DirectChannel;
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
+import io.leasehold.spring.MessagingInstance.Work;
+import java.util.function.Function;
+
+/** The ways in which an application receives messages. */
+final class MessagingBeans {
+    private MessagingBeans() {}
+
+    static class Adapter {
+        @Bean
+        PubSubInboundChannelAdapter adapter(PubSubTemplate template, Environment settings, Work work) {
+            PubSubInboundChannelAdapter adapter = new PubSubInboundChannelAdapter(template, "orders");
+            adapter.setPayloadType(String.class);
+            adapter.setOutputChannelName("input");
+            adapter.setRole(settings.getProperty("adapter.role"));
+            adapter.setAckMode(settings.getProperty("adapter.ack", AckMode.class, AckMode.AUTO));
+            if (settings.containsProperty("adapter.errors")) {
+                adapter.setErrorChannel((error, timeout) -> work.errors.incrementAndGet() > 0);
+            }
+            return adapter;
+        }
+
+        @Bean
+        DirectChannel input() {
+            return new DirectChannel();
+        }
+    }
+
+    record Activator(Work work) {
+        @ServiceActivator(inputChannel = "input")
+        public void store(Message<String> message) {
+            work.store(message.getPayload());
+            GcpPubSubHeaders.getOriginalMessage(message).orElseThrow().ack().join();
+        }
+    }
+
+    static class LeaderOnlyActivator {
+        private final Work work;
+
+        LeaderOnlyActivator(Work work) {
+            this.work = work;
+        }
+
+        @LeaderOnly
+        @ServiceActivator(inputChannel = "input")
+        public void store(String text) {
+            work.store(text);
+        }
+    }
+
+    @Import(MessagingInstance.WithStream.class)
+    static class StreamFunction {
+        @Bean
+        Consumer<String> orders(Work work) {
+            return work::store;
+        }
+    }
+
+    @Import(MessagingInstance.WithStream.class)
+    static class ComposedFunction {
+        @Bean
+        Function<String, String> trim() {
+            return String::trim;
+        }
+
+        @Bean
+        @LeaderOnly
+        Consumer<String> keep(Work work) {
+            return work::store;
+        }
+    }
+
+    @Component("orders")
+    static class LeaderOnlyConsumer implements Consumer<String> {
+        private final Work work;
+
+        LeaderOnlyConsumer(Work work) {
+            this.work = work;
+        }
+
+        @Override
+        @LeaderOnly
+        public void accept(String text) {
+            work.store(text);
+        }
+    }
+
+    static class Recipe {
+        @Bean
+        OrderSubscription subscription(PubSubTemplate template, Work work) {
+            return new OrderSubscription(template, work::store);
+        }
+    }
+}

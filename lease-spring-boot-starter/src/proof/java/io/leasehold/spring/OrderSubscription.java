@@ -1,0 +1,77 @@
+package io.leasehold.spring;
+
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import org.springframework.context.SmartLifecycle;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.api.core.ApiService.State;
+import com.google.cloud.pubsub.v1.Subscriber;
+
+/** The recipe in docs/pubsub.md. */
+@SuppressWarnings("FutureReturnValueIgnored")
+class OrderSubscription implements SmartLifecycle, ListenerSource {
+    private final PubSubTemplate template;
+    private final Consumer<String> handler;
+    private volatile @Nullable Subscriber subscriber;
+    private volatile boolean running;
+
+    private final ListenerContainer container = new ListenerContainer("orders", this) {
+        @Override
+        protected @Nullable String failure() {
+            Subscriber current = subscriber;
+            return current != null && current.state() == State.FAILED ? current.failureCause().toString() : null;
+        }
+    };
+
+    OrderSubscription(PubSubTemplate template, Consumer<String> handler) {
+        this.template = template;
+        this.handler = handler;
+    }
+
+    // The client nacks the message if this method throws.
+    private void receive(BasicAcknowledgeablePubsubMessage message) {
+        if (!running) {
+            message.nack(); // prefetched: leave it to the next leader
+            return;
+        }
+        container.enter(); // throws without the lease
+        try {
+            handler.accept(message.getPubsubMessage().getData().toStringUtf8());
+            message.ack();
+        } finally {
+            container.leave();
+        }
+    }
+
+    @Override
+    public void start() {
+        running = true;
+        subscriber = template.subscribe("orders", this::receive);
+    }
+
+    @Override
+    public void stop() {
+        running = false;
+        Subscriber current = subscriber;
+        if (current != null && current.state() != State.FAILED) {
+            current.stopAsync().awaitTerminated();
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    @Override
+    public boolean isAutoStartup() {
+        return false;
+    }
+
+    @Override
+    public Stream<ListenerContainer> containers() {
+        return Stream.of(container);
+    }
+}
