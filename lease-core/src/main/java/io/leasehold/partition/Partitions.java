@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -89,6 +90,9 @@ public final class Partitions implements AutoCloseable {
             Map<String, List<Integer>> instances,
             @Nullable String failure) {}
 
+    /** The leases since the last start, and the unverified renewals before it. */
+    private record Renewals(List<LeaderLease> leases, long earlier) {}
+
     private final LeaseSettings settings;
     private final int count;
     private final int weight;
@@ -100,6 +104,7 @@ public final class Partitions implements AutoCloseable {
     private Logger log = LOG;
     private boolean isHint;
     private volatile @Nullable Spread spread;
+    private volatile Renewals renewals = new Renewals(List.of(), 0);
     /** The partitions that the last look has found here, and those that the log tells of. */
     private List<Integer> seen = List.of();
 
@@ -208,7 +213,9 @@ public final class Partitions implements AutoCloseable {
         if (looking != null) {
             return;
         }
-        Consumer<LeaderLease> prepare = preparation;
+        List<LeaderLease> leases = new CopyOnWriteArrayList<>();
+        renewals = new Renewals(leases, unverifiedRenews());
+        Consumer<LeaderLease> prepare = preparation.andThen(leases::add);
         Transactions known = transactions;
         Supplier<String> said = note;
         String id = newId();
@@ -346,6 +353,31 @@ public final class Partitions implements AutoCloseable {
     public Status status() {
         Spread now = spread;
         return now == null ? new Status(count, 0, 0, count, 0, Map.of(), failure) : now.status(failure);
+    }
+
+    /**
+     * How many renewals this instance could not confirm. Costs no I/O.
+     *
+     * @return the sum of {@link io.leasehold.LeaseStatus#unverifiedRenews()} over the leases behind the partitions
+     */
+    public long unverifiedRenews() {
+        Renewals now = renewals;
+        return now.earlier()
+                + now.leases().stream()
+                        .mapToLong(lease -> lease.status().unverifiedRenews())
+                        .sum();
+    }
+
+    /**
+     * How many renewals in a row this instance could not confirm. Costs no I/O.
+     *
+     * @return the highest {@link io.leasehold.LeaseStatus#unverifiedStreak()} of the leases behind the partitions
+     */
+    public long unverifiedStreak() {
+        return renewals.leases().stream()
+                .mapToLong(lease -> lease.status().unverifiedStreak())
+                .max()
+                .orElse(0);
     }
 
     /** Stops the work on all partitions, waits for that, and lets the other instances take over at once. */

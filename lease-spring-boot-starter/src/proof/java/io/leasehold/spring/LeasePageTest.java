@@ -114,6 +114,7 @@ class LeasePageTest {
             browser.open("http://localhost:" + port + "/actuator/lease/ui");
             await().untilAsserted(() -> assertThat(browser.text())
                     .contains("12 partitions on 2 instances", "works on 6")
+                    .containsPattern("(?i)Unconfirmed renewals\\s+0")
                     .containsPattern("host-1\\s+Partitions (\\d+, ){5}\\d+"));
             browser.picture(1280, 720, "light", PICTURES.resolve("partitions-wide.png"));
             browser.picture(390, 844, "dark", PICTURES.resolve("partitions-narrow.png"));

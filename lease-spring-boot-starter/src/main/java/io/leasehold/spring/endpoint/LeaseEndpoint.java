@@ -49,7 +49,7 @@ final class LeaseEndpoint {
      * @param now its clock, to compare the other times with
      * @param partitioned the leases with partitions, by name
      */
-    record Leases(Instant now, List<LeaseView> leases, Map<String, Partitions.Status> partitioned) {}
+    record Leases(Instant now, List<LeaseView> leases, Map<String, PartitionsView> partitioned) {}
 
     @ReadOperation
     Leases read() {
@@ -59,7 +59,7 @@ final class LeaseEndpoint {
                 lifecycles.stream()
                         .map(lifecycle -> LeaseView.of(lifecycle, instances, now))
                         .toList(),
-                partitioned.stream().collect(Collectors.toMap(Partitions::name, Partitions::status)));
+                partitioned.stream().collect(Collectors.toMap(Partitions::name, PartitionsView::of)));
     }
 
     /** A page beside the JSON, which it reads. */

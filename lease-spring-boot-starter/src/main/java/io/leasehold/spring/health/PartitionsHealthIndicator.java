@@ -19,7 +19,9 @@ final class PartitionsHealthIndicator extends AbstractHealthIndicator {
                 .withDetail("partitions", status.total())
                 .withDetail("held", status.held())
                 .withDetail("share", status.share())
-                .withDetail("free", status.free());
+                .withDetail("free", status.free())
+                .withDetail("unconfirmedRenewals", partitions.unverifiedRenews())
+                .withDetail("unconfirmedStreak", partitions.unverifiedStreak());
         if (status.failure() != null) {
             builder.unknown().withDetail("reason", status.failure());
         }

@@ -64,6 +64,8 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
     @Override
     public void bindTo(MeterRegistry registry) {
         registries.add(registry);
+        // Partitions come first, so that a lease of the same name keeps its gauges.
+        partitioned.get().forEach(partitions -> bind(partitions, registry));
         leases.get().forEach(lease -> {
             LeaseBinding binding = new LeaseBinding(registry, lease);
             binding.bindLease();
@@ -71,7 +73,6 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
             binding.bindCounts();
             binding.bindRenewals();
         });
-        partitioned.get().forEach(partitions -> bind(partitions, registry));
     }
 
     @Override
@@ -83,6 +84,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
 
     private void bind(Partitions partitions, MeterRegistry registry) {
         Binding binding = new Binding(registry, partitions, partitions.name());
+        binding.unverified(partitions::unverifiedRenews, partitions::unverifiedStreak);
         binding.gauge(
                 "lease.partitions.held",
                 "Partitions that this instance works on",
@@ -129,14 +131,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     "lease.since.confirmed",
                     "Time since the last confirmed renew; 0 on a standby",
                     () -> status().sinceConfirmed());
-            gauge(
-                    "lease.renew.unverified",
-                    "Renews that could not be confirmed, since the start",
-                    () -> status().unverifiedRenews());
-            gauge(
-                    "lease.renew.unverified.streak",
-                    "Renews in a row that could not be confirmed",
-                    () -> status().unverifiedStreak());
+            unverified(() -> status().unverifiedRenews(), () -> status().unverifiedStreak());
         }
 
         void bindListeners() {
@@ -245,6 +240,11 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
 
         final void gauge(String meter, String description, Supplier<Number> value) {
             gauge(meter, description, null, value);
+        }
+
+        final void unverified(Supplier<Number> count, Supplier<Number> streak) {
+            gauge("lease.renew.unverified", "Renews that could not be confirmed, since the start", count);
+            gauge("lease.renew.unverified.streak", "Renews in a row that could not be confirmed", streak);
         }
 
         final void seconds(String meter, String description, Supplier<Duration> time) {

@@ -1,5 +1,8 @@
 package io.leasehold.spring.metrics;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -17,6 +20,35 @@ class UnverifiedRenewalsTest {
         Path moved = directory.resolve("moved");
         try (OutageApplication application = new OutageApplication("lease.file.path=" + lease)) {
             application.verifyOutage(() -> Files.move(lease, moved), () -> Files.move(moved, lease));
+        }
+    }
+
+    /** The leases behind partitions run in real time. */
+    @Test
+    void aPartitionedLeaseHasTheSameGauges(@TempDir Path directory) throws Exception {
+        Path leases = Files.createDirectory(directory.resolve("leases"));
+        Path moved = directory.resolve("moved");
+        try (OutageApplication application = new OutageApplication(
+                "lease.file.path=" + leases,
+                "lease.leases.orders.partitions=2",
+                "lease.renew-interval=200ms",
+                "management.health.partitions.enabled=true")) {
+            await().until(() -> application.get("lease").contains("\"held\":2"));
+            assertThat(application.gauges().count()).isZero();
+
+            Files.move(leases, moved);
+            await().until(() -> application.gauges().streak() >= 2);
+            assertThat(application.json("lease", "/partitioned/orders").streak())
+                    .isGreaterThanOrEqualTo(2);
+            assertThat(application.json("health/partitions", "/details").streak())
+                    .isGreaterThanOrEqualTo(2);
+
+            Files.move(moved, leases);
+            await().until(() -> application.gauges().streak() == 0);
+            assertThat(application.gauges().count()).isGreaterThanOrEqualTo(2);
+            assertThat(application.gauges())
+                    .isEqualTo(application.json("lease", "/partitioned/orders"))
+                    .isEqualTo(application.json("health/partitions", "/details"));
         }
     }
 

@@ -1,0 +1,33 @@
+package io.leasehold.spring.endpoint;
+
+import io.leasehold.partition.Partitions;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A partitioned lease as this instance sees it: its {@link Partitions.Status} and its unconfirmed renewals. */
+record PartitionsView(
+        int total,
+        int held,
+        int share,
+        int free,
+        long moved,
+        Map<String, List<Integer>> instances,
+        @Nullable String failure,
+        long unconfirmedRenewals,
+        long unconfirmedStreak) {
+
+    static PartitionsView of(Partitions partitions) {
+        Partitions.Status status = partitions.status();
+        return new PartitionsView(
+                status.total(),
+                status.held(),
+                status.share(),
+                status.free(),
+                status.moved(),
+                status.instances(),
+                status.failure(),
+                partitions.unverifiedRenews(),
+                partitions.unverifiedStreak());
+    }
+}
