@@ -1,19 +1,20 @@
 package io.leasehold.spring;
 
-import java.util.stream.Collectors;
-import java.util.Collections;
+import io.leasehold.spring.internal.EndpointContainer;
+import io.leasehold.spring.internal.ListenerNames;
 import java.util.Collection;
-import java.util.stream.Stream;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.HashSet;
-import java.util.Map;
-import java.util.List;
-import io.leasehold.spring.internal.ListenerNames;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
-import io.leasehold.spring.internal.EndpointContainer;
+
 /** Resolves listener names to the containers that exist now, and assigns each to at most one lease. Used once, by one thread. */
 @SuppressWarnings("deprecation")
 final class ContainerAssignment {
@@ -24,7 +25,9 @@ final class ContainerAssignment {
 
     ContainerAssignment(ApplicationContext context, List<ListenerSource> sources) {
         this.context = context;
-        List<ListenerContainer> all = sources.stream().<ListenerContainer>flatMap(ListenerSource::containers).toList();
+        List<ListenerContainer> all = sources.stream()
+                .<ListenerContainer>flatMap(ListenerSource::containers)
+                .toList();
         for (ListenerContainer container : all) {
             if (matchesWildcard(container) && found.putIfAbsent(container.name(), container) != null) {
                 ambiguous.add(container.name());
@@ -47,7 +50,8 @@ final class ContainerAssignment {
     /** Assigns the optional names that no other lease has taken. */
     void assignAvailable(LeaderLifecycle lease) {
         for (String name : found.keySet()) {
-            if (lease.named().contains(ListenerNames.IF_AVAILABLE + name) && conflict(lease, name).isEmpty()) {
+            if (lease.named().contains(ListenerNames.IF_AVAILABLE + name)
+                    && conflict(lease, name).isEmpty()) {
                 assigned.put(name, lease);
             }
         }
@@ -68,7 +72,9 @@ final class ContainerAssignment {
 
     /** The names of the containers that run on every instance. */
     Set<String> unassigned() {
-        return wildcard().filter(name -> !assigned.containsKey(name) && !isCovered(name)).collect(Collectors.toSet());
+        return wildcard()
+                .filter(name -> !assigned.containsKey(name) && !isCovered(name))
+                .collect(Collectors.toSet());
     }
 
     private Stream<String> wildcard() {
@@ -78,18 +84,26 @@ final class ContainerAssignment {
     }
 
     private static boolean matchesWildcard(ListenerContainer container) {
-return !(container instanceof EndpointContainer group) || group.matchesWildcard();
-}
+        return !(container instanceof EndpointContainer group) || group.matchesWildcard();
+    }
 
-private String withoutAlias(String name) {
-        return found.containsKey(name) ? name : Stream.of(context.getAliases(name)).filter(found::containsKey).findFirst().orElse(name);
+    private String withoutAlias(String name) {
+        return found.containsKey(name)
+                ? name
+                : Stream.of(context.getAliases(name))
+                        .filter(found::containsKey)
+                        .findFirst()
+                        .orElse(name);
     }
 
     private void assignOne(LeaderLifecycle lease, String name) {
         conflict(lease, name).ifPresent(other -> {
             throw new UnsuitableListenerException(
-                    "The listener '" + name + "' follows two leases, '" + other.getValue().name() + "' and '" + lease.name() + "'."
-                            + (other.getKey().equals(name) ? "" : " It shares an endpoint with '" + other.getKey() + "'."),
+                    "The listener '" + name + "' follows two leases, '"
+                            + other.getValue().name() + "' and '" + lease.name() + "'."
+                            + (other.getKey().equals(name)
+                                    ? ""
+                                    : " It shares an endpoint with '" + other.getKey() + "'."),
                     "Let it follow one of them, by lease.leases.*.listeners or @LeaderOnly.");
         });
         if (ambiguous.contains(name)) {
@@ -104,14 +118,16 @@ private String withoutAlias(String name) {
     private Optional<Map.Entry<String, LeaderLifecycle>> conflict(LeaderLifecycle lease, String name) {
         return assigned.entrySet().stream()
                 .filter(other -> !other.getValue().equals(lease))
-                .filter(other -> other.getKey().equals(name) || !Collections.disjoint(endpoints(other.getKey()), endpoints(name)))
+                .filter(other -> other.getKey().equals(name)
+                        || !Collections.disjoint(endpoints(other.getKey()), endpoints(name)))
                 .findFirst();
     }
 
     /** Whether another assigned container has all endpoints of this one. A role is never covered: it publishes events. */
     private boolean isCovered(String name) {
         List<?> own = endpoints(name);
-        return !own.isEmpty() && !name.startsWith(ListenerNames.ROLE)
+        return !own.isEmpty()
+                && !name.startsWith(ListenerNames.ROLE)
                 && assigned.keySet().stream()
                         .filter(other -> endpoints(other).containsAll(own))
                         .anyMatch(other -> other.startsWith(ListenerNames.ROLE)

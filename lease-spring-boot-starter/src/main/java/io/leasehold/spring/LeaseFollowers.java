@@ -1,16 +1,10 @@
 package io.leasehold.spring;
 
 import io.leasehold.spring.internal.NamedListeners;
-import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
@@ -38,7 +32,11 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
  */
 @SuppressWarnings("deprecation")
 final class LeaseFollowers
-        implements SmartLifecycle, SmartInitializingSingleton, ApplicationListener<ApplicationContextEvent>, Ordered, NamedListeners {
+        implements SmartLifecycle,
+                SmartInitializingSingleton,
+                ApplicationListener<ApplicationContextEvent>,
+                Ordered,
+                NamedListeners {
     /** Among listeners of the context's events: before scheduled methods, which begin with the same one. */
     static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 

@@ -1,19 +1,19 @@
 package io.leasehold.spring;
 
-import java.util.function.Consumer;
-import org.springframework.context.annotation.Bean;
-import org.springframework.integration.annotation.ServiceActivator;
-import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
-import org.springframework.stereotype.Component;
-import org.springframework.core.env.Environment;
-import org.springframework.messaging.Message;
-import org.springframework.context.annotation.Import;
-import com.google.cloud.spring.pubsub.integration.AckMode;
-import org.springframework.integration.channel.DirectChannel;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.integration.AckMode;
+import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import io.leasehold.spring.MessagingInstance.Work;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
+import org.springframework.integration.annotation.ServiceActivator;
+import org.springframework.integration.channel.DirectChannel;
+import org.springframework.messaging.Message;
+import org.springframework.stereotype.Component;
 
 /** The ways in which an application receives messages. */
 final class MessagingBeans {

@@ -1,48 +1,48 @@
 package io.leasehold.spring;
 
-import org.springframework.util.ClassUtils;
-import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.context.annotation.ImportCandidates;
-import java.util.stream.Stream;
-import org.springframework.boot.context.annotation.Configurations;
-import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.context.annotation.DeferredImportSelector;
-import org.springframework.core.type.AnnotationMetadata;
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.awaitility.Awaitility.await;
-import io.leasehold.store.LeaseStore;
-import java.util.function.Consumer;
-import io.leasehold.TestClock;
-import org.springframework.boot.test.util.TestPropertyValues;
-import java.util.concurrent.CompletableFuture;
-import java.util.List;
-import java.time.Duration;
-import org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration;
-import com.google.cloud.spring.autoconfigure.pubsub.GcpPubSubEmulatorAutoConfiguration;
-import org.springframework.context.annotation.AnnotatedBeanDefinitionReader;
-import org.springframework.cloud.function.context.config.ContextFunctionCatalogAutoConfiguration;
-import org.springframework.context.support.GenericApplicationContext;
-import org.springframework.cloud.stream.function.FunctionConfiguration;
-import com.google.cloud.spring.core.GcpProjectIdProvider;
-import com.google.cloud.spring.autoconfigure.pubsub.GcpPubSubAutoConfiguration;
-import org.springframework.context.annotation.Import;
-import org.springframework.cloud.stream.config.BindingServiceConfiguration;
+
 import com.google.api.gax.core.NoCredentialsProvider;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import com.google.cloud.spring.autoconfigure.pubsub.GcpPubSubAutoConfiguration;
+import com.google.cloud.spring.autoconfigure.pubsub.GcpPubSubEmulatorAutoConfiguration;
+import com.google.cloud.spring.core.GcpProjectIdProvider;
+import io.leasehold.TestClock;
+import io.leasehold.store.LeaseStore;
+import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.annotation.Configurations;
+import org.springframework.boot.context.annotation.ImportCandidates;
+import org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.annotation.AnnotatedBeanDefinitionReader;
+import org.springframework.context.annotation.DeferredImportSelector;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.util.ClassUtils;
 
 /** An application with Spring Integration or Spring Cloud Stream, whose handlers pass each message to {@link Work}. */
 record MessagingInstance(Replica replica, Work work, TestClock clock) implements AutoCloseable {
 
     /** With a dummy project, no credentials and no environment detection, the client knows only the fake. */
-    static MessagingInstance onPubSub(PubSubServer server, LeaseStore store, List<Class<?>> beans, String... properties) {
+    static MessagingInstance onPubSub(
+            PubSubServer server, LeaseStore store, List<Class<?>> beans, String... properties) {
         return start(store, beans, context -> {
             TestPropertyValues.of(
-                    "spring.cloud.gcp.pubsub.emulator-host=" + server.address(),
-                    "spring.cloud.gcp.pubsub.project-id=dummy",
-                    "spring.cloud.stream.default-binder=pubsub",
-                    "spring.cloud.stream.gcp.pubsub.bindings.orders-in-0.consumer.auto-create-resources=false")
-                .and(properties).applyTo(context);
+                            "spring.cloud.gcp.pubsub.emulator-host=" + server.address(),
+                            "spring.cloud.gcp.pubsub.project-id=dummy",
+                            "spring.cloud.stream.default-binder=pubsub",
+                            "spring.cloud.stream.gcp.pubsub.bindings.orders-in-0.consumer.auto-create-resources=false")
+                    .and(properties)
+                    .applyTo(context);
             context.registerBean(GcpProjectIdProvider.class, () -> () -> "dummy");
             context.registerBean(NoCredentialsProvider.class, NoCredentialsProvider::create);
             context.registerBean(GcpPubSubEmulatorAutoConfiguration.class);
@@ -50,11 +50,17 @@ record MessagingInstance(Replica replica, Work work, TestClock clock) implements
         });
     }
 
-    static MessagingInstance start(LeaseStore store, List<Class<?>> beans, Consumer<GenericApplicationContext> customizer) {
+    static MessagingInstance start(
+            LeaseStore store, List<Class<?>> beans, Consumer<GenericApplicationContext> customizer) {
         Work work = new Work();
         TestClock clock = TestClock.running();
         Replica replica = Replica.start(store, context -> {
-            TestPropertyValues.of("lease.listeners=", "lease.drain-timeout=5m", "spring.cloud.function.definition=orders", "spring.cloud.stream.bindings.orders-in-0.group=shop").applyTo(context);
+            TestPropertyValues.of(
+                            "lease.listeners=",
+                            "lease.drain-timeout=5m",
+                            "spring.cloud.function.definition=orders",
+                            "spring.cloud.stream.bindings.orders-in-0.group=shop")
+                    .applyTo(context);
             clock.applyTo(context);
             Replica.awaitingTheElection(context);
             context.registerBean(Work.class, () -> work);
@@ -80,18 +86,22 @@ record MessagingInstance(Replica replica, Work work, TestClock clock) implements
     }
 
     @Import(StreamAutoConfigurations.class)
-static class WithStream {}
+    static class WithStream {}
 
-/** Those of Spring Cloud and of the starter, in the order that they have in an application. */
-static final class StreamAutoConfigurations implements DeferredImportSelector {
-@Override
-public String[] selectImports(AnnotationMetadata importing) {
-AutoConfigurations stream = AutoConfigurations.of(ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-.filter(name -> name.startsWith("org.springframework.cloud.") && !name.contains("Kotlin"))
-.map(name -> ClassUtils.resolveClassName(name, null)).toArray(Class<?>[]::new));
-return Stream.of(Configurations.getClasses(StarterAutoConfigurations.all(), stream)).map(Class::getName).toArray(String[]::new);
-}
-}
+    /** Those of Spring Cloud and of the starter, in the order that they have in an application. */
+    static final class StreamAutoConfigurations implements DeferredImportSelector {
+        @Override
+        public String[] selectImports(AnnotationMetadata importing) {
+            AutoConfigurations stream =
+                    AutoConfigurations.of(ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+                            .filter(name -> name.startsWith("org.springframework.cloud.") && !name.contains("Kotlin"))
+                            .map(name -> ClassUtils.resolveClassName(name, null))
+                            .toArray(Class<?>[]::new));
+            return Stream.of(Configurations.getClasses(StarterAutoConfigurations.all(), stream))
+                    .map(Class::getName)
+                    .toArray(String[]::new);
+        }
+    }
 
     static class LeaderService {
         @LeaderOnly

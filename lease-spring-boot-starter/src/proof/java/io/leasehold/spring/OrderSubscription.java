@@ -1,13 +1,13 @@
 package io.leasehold.spring;
 
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Consumer;
-import org.springframework.context.SmartLifecycle;
-import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
-import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.api.core.ApiService.State;
 import com.google.cloud.pubsub.v1.Subscriber;
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.SmartLifecycle;
 
 /** The recipe in docs/pubsub.md. */
 @SuppressWarnings("FutureReturnValueIgnored")
@@ -21,7 +21,9 @@ class OrderSubscription implements SmartLifecycle, ListenerSource {
         @Override
         protected @Nullable String failure() {
             Subscriber current = subscriber;
-            return current != null && current.state() == State.FAILED ? current.failureCause().toString() : null;
+            return current != null && current.state() == State.FAILED
+                    ? current.failureCause().toString()
+                    : null;
         }
     };
 

@@ -1,16 +1,18 @@
 package io.leasehold.spring;
 
-import java.util.stream.Stream;
-import java.util.concurrent.TimeUnit;
-import static org.awaitility.Awaitility.await;
-import io.leasehold.store.LeaseStore;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.leasehold.memory.MemoryStores;
-import java.util.List;
-import org.junit.jupiter.params.provider.CsvSource;
+import io.leasehold.store.LeaseStore;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 /** Measures a hand-over on Pub/Sub. Runs only when it is named: {@code -Dtest=PubSubBenchmark}. */
 class PubSubBenchmark {
     private static final int ROUNDS = Integer.getInteger("leasehold.bench.rounds", 5);
@@ -20,14 +22,20 @@ class PubSubBenchmark {
     @ParameterizedTest
     @CsvSource({"ROLE, 4", "ROLE, 1000", "BINDING_NAME, 1000", "RECIPE, 1000"})
     void handOver(PubSubSetUp setUp, int prefetch) {
-        List<Long> millis = Stream.generate(() -> measure(setUp, prefetch)).limit(ROUNDS).sorted().toList();
+        List<Long> millis = Stream.generate(() -> measure(setUp, prefetch))
+                .limit(ROUNDS)
+                .sorted()
+                .toList();
         System.out.println("Hand-over in ms, " + setUp + ", prefetch " + prefetch + ": " + millis);
     }
 
     private static long measure(PubSubSetUp setUp, int prefetch) {
         LeaseStore store = MemoryStores.lease();
-        String flowControl = "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count=" + prefetch;
-        try (PubSubServer server = new PubSubServer(); MessagingInstance leader = setUp.start(server, store, flowControl); MessagingInstance standby = setUp.start(server, store)) {
+        String flowControl =
+                "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count=" + prefetch;
+        try (PubSubServer server = new PubSubServer();
+                MessagingInstance leader = setUp.start(server, store, flowControl);
+                MessagingInstance standby = setUp.start(server, store)) {
             CompletableFuture<Long> firstNs = new CompletableFuture<>();
             leader.work().beforeStoring = () -> ListenerContainer.waitWhile(() -> true, Duration.ofMillis(200));
             standby.work().beforeStoring = () -> firstNs.complete(System.nanoTime());
@@ -42,7 +50,9 @@ class PubSubBenchmark {
 
             server.expireUnreceived();
             await().until(() -> server.acknowledged().size() == MESSAGES);
-            assertThat(Stream.concat(leader.work().stored.stream(), standby.work().stored.stream())).hasSize(MESSAGES).doesNotHaveDuplicates();
+            assertThat(Stream.concat(leader.work().stored.stream(), standby.work().stored.stream()))
+                    .hasSize(MESSAGES)
+                    .doesNotHaveDuplicates();
             return millis;
         }
     }

@@ -1,15 +1,5 @@
 package io.leasehold.spring;
 
-import java.io.IOException;
-import java.util.ArrayList;
-import java.io.UncheckedIOException;
-import java.util.Set;
-import java.util.Map;
-import java.util.HashSet;
-import java.util.Collection;
-import java.util.List;
-import java.util.HashMap;
-import java.util.stream.IntStream;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.pubsub.v1.AcknowledgeRequest;
@@ -24,9 +14,19 @@ import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.stream.IntStream;
 
 /** A fake of one Pub/Sub subscription, on loopback. No deadline expires by itself, so a forgotten message stays stuck. */
 final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements AutoCloseable {
@@ -44,7 +44,10 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
 
     PubSubServer() {
         try {
-            server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)).addService(this).build().start();
+            server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                    .addService(this)
+                    .build()
+                    .start();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -55,7 +58,8 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
     }
 
     synchronized List<String> publish(int count) {
-        List<String> texts = IntStream.range(0, count).mapToObj(i -> "confidential-" + i).toList();
+        List<String> texts =
+                IntStream.range(0, count).mapToObj(i -> "confidential-" + i).toList();
         backlog.addAll(texts);
         deliver();
         return texts;
@@ -143,8 +147,10 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
                 String id = Integer.toString(++deliveries);
                 String text = backlog.remove();
                 outstanding.put(id, new Delivery(text, pull));
-                batch.addReceivedMessages(ReceivedMessage.newBuilder().setAckId(id)
-                        .setMessage(PubsubMessage.newBuilder().setMessageId(id).setData(ByteString.copyFromUtf8(text))));
+                batch.addReceivedMessages(ReceivedMessage.newBuilder()
+                        .setAckId(id)
+                        .setMessage(
+                                PubsubMessage.newBuilder().setMessageId(id).setData(ByteString.copyFromUtf8(text))));
             }
             if (batch.getReceivedMessagesCount() > 0) {
                 pull.responses.onNext(batch.build());

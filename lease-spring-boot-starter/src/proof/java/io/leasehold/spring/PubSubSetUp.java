@@ -1,10 +1,10 @@
 package io.leasehold.spring;
 
-import java.util.stream.Stream;
-import io.leasehold.store.LeaseStore;
-import java.util.List;
 import io.leasehold.spring.MessagingBeans.Activator;
 import io.leasehold.spring.MessagingBeans.Adapter;
+import io.leasehold.store.LeaseStore;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The ways to let a Pub/Sub subscription follow the lease. */
 @SuppressWarnings("ImmutableEnumChecker")
@@ -18,7 +18,10 @@ enum PubSubSetUp {
     BINDING_NAME(List.of(MessagingBeans.StreamFunction.class), "lease.listeners=orders-in-0"),
     BINDING_WILDCARD(List.of(MessagingBeans.StreamFunction.class), "lease.listeners=*"),
     STREAM_CONSUMER(List.of(MessagingBeans.LeaderOnlyConsumer.class, MessagingInstance.WithStream.class)),
-    COMPOSED_FUNCTION(List.of(MessagingBeans.ComposedFunction.class), "spring.cloud.function.definition=trim|keep", "spring.cloud.stream.function.bindings.trimkeep-in-0=orders-in-0"),
+    COMPOSED_FUNCTION(
+            List.of(MessagingBeans.ComposedFunction.class),
+            "spring.cloud.function.definition=trim|keep",
+            "spring.cloud.stream.function.bindings.trimkeep-in-0=orders-in-0"),
     RECIPE(List.of(MessagingBeans.Recipe.class), "lease.listeners=orders");
 
     private final List<Class<?>> beans;
@@ -34,6 +37,10 @@ enum PubSubSetUp {
     }
 
     MessagingInstance start(PubSubServer server, LeaseStore store, String... more) {
-        return MessagingInstance.onPubSub(server, store, beans, Stream.concat(Stream.of(properties), Stream.of(more)).toArray(String[]::new));
+        return MessagingInstance.onPubSub(
+                server,
+                store,
+                beans,
+                Stream.concat(Stream.of(properties), Stream.of(more)).toArray(String[]::new));
     }
 }

@@ -1,22 +1,23 @@
 package io.leasehold.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.store.LeaseStore;
+import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
-import static org.awaitility.Awaitility.await;
-import io.leasehold.store.LeaseStore;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.springframework.boot.test.util.TestPropertyValues;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.leasehold.memory.MemoryStores;
-import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import io.leasehold.state.StateFenceException;
-import org.springframework.context.annotation.Bean;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cloud.stream.config.ListenerContainerCustomizer;
 import org.springframework.cloud.stream.function.StreamBridge;
-import org.junit.jupiter.api.AutoClose;
+import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 
 /** Bindings with the RabbitMQ and Kafka binders, against real brokers. */
@@ -41,7 +42,8 @@ class StreamBindersTest {
     @ParameterizedTest
     @ValueSource(strings = {"rabbit", "kafka"})
     void onlyTheLeaderConsumesAndAHandOverRepeatsNothing(String binder) {
-        try (MessagingInstance leader = start(binder, 3); MessagingInstance standby = start(binder, 3)) {
+        try (MessagingInstance leader = start(binder, 3);
+                MessagingInstance standby = start(binder, 3)) {
             publish(leader, standby);
             leader.replica().lease().stepDown();
             await().until(() -> leader.replica().listeners().running().isEmpty());
@@ -54,7 +56,8 @@ class StreamBindersTest {
             send(standby, "last");
 
             await().until(() -> standby.work().stored.contains("last"));
-            assertThat(Stream.concat(leader.work().stored.stream(), standby.work().stored.stream())).containsExactly("a", "b", "c", "d", "e", "last");
+            assertThat(Stream.concat(leader.work().stored.stream(), standby.work().stored.stream()))
+                    .containsExactly("a", "b", "c", "d", "e", "last");
         }
     }
 
@@ -82,33 +85,39 @@ class StreamBindersTest {
     }
 
     private static void send(MessagingInstance sender, String text) {
-        assertThat(sender.replica().context().getBean(StreamBridge.class).send("out", text)).isTrue();
+        assertThat(sender.replica().context().getBean(StreamBridge.class).send("out", text))
+                .isTrue();
     }
 
     private MessagingInstance start(String binder, int attempts) {
         String stream = "spring.cloud.stream.";
         String input = "bindings.orders-in-0.";
-        return MessagingInstance.start(store, List.of(MessagingBeans.StreamFunction.class, StopImmediately.class), context -> TestPropertyValues.of(
-                "lease.listeners=orders-in-0",
-                "lease.retry-delay=10ms",
-                "spring.rabbitmq.host=127.0.0.1",
-                "spring.rabbitmq.port=" + RABBIT.port(),
-                "spring.kafka.bootstrap-servers=" + KAFKA.address(),
-                "spring.kafka.consumer.value-deserializer=org.apache.kafka.common.serialization.ByteArrayDeserializer",
-                "spring.kafka.producer.value-serializer=org.apache.kafka.common.serialization.ByteArraySerializer",
-                stream + "default-binder=" + binder,
-                stream + "bindings.out.destination=" + destination,
-                stream + input + "destination=" + destination,
-                stream + input + "consumer.max-attempts=" + attempts,
-                stream + input + "consumer.back-off-initial-interval=1",
-                stream + "rabbit." + input + "consumer.auto-bind-dlq=true",
-                stream + "kafka." + input + "consumer.enable-dlq=true").applyTo(context));
+        return MessagingInstance.start(
+                store,
+                List.of(MessagingBeans.StreamFunction.class, StopImmediately.class),
+                context -> TestPropertyValues.of(
+                                "lease.listeners=orders-in-0",
+                                "lease.retry-delay=10ms",
+                                "spring.rabbitmq.host=127.0.0.1",
+                                "spring.rabbitmq.port=" + RABBIT.port(),
+                                "spring.kafka.bootstrap-servers=" + KAFKA.address(),
+                                "spring.kafka.consumer.value-deserializer=org.apache.kafka.common.serialization.ByteArrayDeserializer",
+                                "spring.kafka.producer.value-serializer=org.apache.kafka.common.serialization.ByteArraySerializer",
+                                stream + "default-binder=" + binder,
+                                stream + "bindings.out.destination=" + destination,
+                                stream + input + "destination=" + destination,
+                                stream + input + "consumer.max-attempts=" + attempts,
+                                stream + input + "consumer.back-off-initial-interval=1",
+                                stream + "rabbit." + input + "consumer.auto-bind-dlq=true",
+                                stream + "kafka." + input + "consumer.enable-dlq=true")
+                        .applyTo(context));
     }
 
     static class StopImmediately {
         @Bean
         ListenerContainerCustomizer<AbstractMessageListenerContainer<?, ?>> stopImmediately() {
-            return (container, destination, group) -> container.getContainerProperties().setStopImmediate(true);
+            return (container, destination, group) ->
+                    container.getContainerProperties().setStopImmediate(true);
         }
     }
 }

@@ -1,31 +1,32 @@
 package io.leasehold.spring;
 
-import static org.mockito.Mockito.mock;
-import static org.mockito.Mockito.when;
-import static org.mockito.Mockito.verify;
-import static org.mockito.ArgumentMatchers.any;
-import java.util.function.Supplier;
-import static org.awaitility.Awaitility.await;
-import java.util.function.Consumer;
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.junit.jupiter.api.extension.ExtendWith;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.springframework.boot.test.system.CapturedOutput;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.verify;
+import static org.mockito.Mockito.when;
+
+import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
+import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
 import io.leasehold.memory.MemoryStores;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.springframework.context.annotation.Bean;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cloud.stream.binder.AbstractMessageChannelBinder;
 import org.springframework.cloud.stream.binder.BinderCustomizer;
-import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
+import org.springframework.cloud.stream.config.ConsumerEndpointCustomizer;
+import org.springframework.context.annotation.Bean;
 import org.springframework.util.Assert;
 import org.springframework.util.StringUtils;
-import org.springframework.cloud.stream.binder.AbstractMessageChannelBinder;
-import org.springframework.cloud.stream.config.ConsumerEndpointCustomizer;
-import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
-import org.junit.jupiter.api.AutoClose;
 import reactor.core.publisher.Flux;
 
 /** What holds for bindings with every binder. */
@@ -41,7 +42,8 @@ class StreamBindingsTest {
             server.publish(1);
             await().until(() -> server.acknowledged().size() == 1);
 
-            assertThat(leader.replica().context().getBean(Customized.class).groups).containsExactly("shop");
+            assertThat(leader.replica().context().getBean(Customized.class).groups)
+                    .containsExactly("shop");
             HealthTrackerRegistry registry = leader.replica().context().getBean(HealthTrackerRegistry.class);
             verify(registry).registerTracker("orders-in-0.shop");
         }
@@ -49,23 +51,30 @@ class StreamBindingsTest {
 
     @Test
     void aBinderThatHidesItsEndpointFailsTheStart() {
-        assertThatThrownBy(() -> start(Hiding.class)).hasMessageContaining("'orders-in-0'").hasMessageContaining("doesn't show its consumer endpoint");
+        assertThatThrownBy(() -> start(Hiding.class))
+                .hasMessageContaining("'orders-in-0'")
+                .hasMessageContaining("doesn't show its consumer endpoint");
         assertThat(server.requestedStreams()).isZero();
     }
 
     @Test
     void theWildcardLeavesOutputBindingsAlone() {
-        try (MessagingInstance leader = start(Supplying.class, "spring.cloud.function.definition=orders;ticks",
+        try (MessagingInstance leader = start(
+                Supplying.class,
+                "spring.cloud.function.definition=orders;ticks",
                 "spring.cloud.stream.gcp.pubsub.bindings.ticks-out-0.producer.auto-create-resources=false")) {
-            assertThat(leader.replica().context().containsBean("ticks-out-0_spca")).isTrue();
-            await().untilAsserted(() -> assertThat(leader.replica().listeners().running()).containsExactly("orders-in-0"));
+            assertThat(leader.replica().context().containsBean("ticks-out-0_spca"))
+                    .isTrue();
+            await().untilAsserted(() ->
+                    assertThat(leader.replica().listeners().running()).containsExactly("orders-in-0"));
             assertThat(leader.replica().listeners().stopped()).isEmpty();
         }
     }
 
     @Test
     void aBindingThatIsCreatedAfterTheElectionStarts() {
-        try (MessagingInstance leader = start(Late.class, "spring.cloud.stream.binding-retry-interval=1", "lease.start-attempts=100")) {
+        try (MessagingInstance leader =
+                start(Late.class, "spring.cloud.stream.binding-retry-interval=1", "lease.start-attempts=100")) {
             await().until(() -> leader.replica().listeners().startFailures() > 0);
             leader.replica().context().getBean(Late.class).reachable = true;
             leader.work().proceed();
@@ -77,7 +86,8 @@ class StreamBindingsTest {
 
     @Test
     void aRestartedContextHasOneConsumerForEachDestination() {
-        try (MessagingInstance leader = start(Supplying.class, "spring.cloud.stream.bindings.orders-in-0.destination=a,b")) {
+        try (MessagingInstance leader =
+                start(Supplying.class, "spring.cloud.stream.bindings.orders-in-0.destination=a,b")) {
             await().until(() -> server.openStreams() == 2);
             leader.replica().context().stop();
             await().until(() -> server.openStreams() == 0);
@@ -95,7 +105,9 @@ class StreamBindingsTest {
 
     @Test
     void aReactiveFunctionAndAMissingGroupAreReported(CapturedOutput output) {
-        try (MessagingInstance leader = start(Supplying.class, "spring.cloud.function.definition=flux",
+        try (MessagingInstance leader = start(
+                Supplying.class,
+                "spring.cloud.function.definition=flux",
                 "spring.cloud.stream.gcp.pubsub.bindings.flux-in-0.consumer.auto-create-resources=false",
                 "spring.cloud.stream.gcp.pubsub.bindings.flux-in-0.consumer.subscription-name=orders")) {
             await().until(() -> server.openStreams() == 1);
@@ -104,7 +116,11 @@ class StreamBindingsTest {
     }
 
     private MessagingInstance start(Class<?> beans, String... properties) {
-        return MessagingInstance.onPubSub(server, MemoryStores.lease(), List.of(beans, MessagingBeans.StreamFunction.class), StringUtils.addStringToArray(properties, "lease.listeners=*"));
+        return MessagingInstance.onPubSub(
+                server,
+                MemoryStores.lease(),
+                List.of(beans, MessagingBeans.StreamFunction.class),
+                StringUtils.addStringToArray(properties, "lease.listeners=*"));
     }
 
     static class Customized {
@@ -126,7 +142,8 @@ class StreamBindingsTest {
     static class Hiding {
         @Bean
         BinderCustomizer binderCustomizer() {
-            return (binder, name) -> ((AbstractMessageChannelBinder<?, ?, ?>) binder).setConsumerEndpointCustomizer(null);
+            return (binder, name) ->
+                    ((AbstractMessageChannelBinder<?, ?, ?>) binder).setConsumerEndpointCustomizer(null);
         }
     }
 

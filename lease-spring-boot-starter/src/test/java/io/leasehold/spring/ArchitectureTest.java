@@ -93,12 +93,13 @@ class ArchitectureTest {
             onlyKnows("integration", "org.springframework.integration..");
 
     @ArchTest
-static final ArchRule onlyItsEndpointKnowsPubSub = onlyKnows("integration\\.PubSubEndpoint", "com.google..");
+    static final ArchRule onlyItsEndpointKnowsPubSub = onlyKnows("integration\\.PubSubEndpoint", "com.google..");
 
-@ArchTest
-static final ArchRule onlyItsClassesKnowSpringCloudStream = onlyKnows("integration\\.(StreamBind|.*\\$StreamConfiguration)", "org.springframework.cloud..");
+    @ArchTest
+    static final ArchRule onlyItsClassesKnowSpringCloudStream =
+            onlyKnows("integration\\.(StreamBind|.*\\$StreamConfiguration)", "org.springframework.cloud..");
 
-@ArchTest
+    @ArchTest
     static final ArchRule onlyItsPackageAndItsStoresKnowRedis = onlyKnows(
             "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|RedisBackEnd)",
             "org.springframework.data.redis..",

@@ -20,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -192,6 +194,24 @@ class ContainerSupervisorTest {
 
             awaitLoss(replica);
             assertThat(container.calls()).containsExactly("start", "stop");
+        }
+    }
+
+    @Test
+    void healthIsDownWhileAContainerFails() {
+        container.onStart(() -> failure.set("permission denied"));
+        ListenerSource source = () -> Stream.of(reporting);
+        try (Replica replica = Replica.start(MemoryStores.lease(), context -> {
+            TestPropertyValues.of("lease.start-attempts=1000").applyTo(context);
+            context.registerBean(ListenerSource.class, () -> source);
+        })) {
+            await().until(() -> replica.listeners().startFailure() != null);
+
+            assertThat(replica.context()
+                            .getBean("leaseHealthIndicator", HealthIndicator.class)
+                            .health())
+                    .extracting("status")
+                    .isEqualTo(Status.DOWN);
         }
     }
 

@@ -1,44 +1,45 @@
 package io.leasehold.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.NotHolderException;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.IntegrationEndpointsTest.Feed;
+import io.leasehold.state.StateFenceException;
 import io.leasehold.store.LeaseStore;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
-import io.leasehold.NotHolderException;
-import org.springframework.boot.autoconfigure.AutoConfigurations;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import java.util.concurrent.CompletableFuture;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.leasehold.memory.MemoryStores;
-import java.util.List;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration;
-import io.leasehold.state.StateFenceException;
-import io.leasehold.LeaderLease;
-import org.junit.jupiter.api.BeforeEach;
-import org.springframework.context.annotation.Bean;
-import org.springframework.integration.channel.QueueChannel;
-import org.springframework.integration.acks.AcknowledgmentCallback;
-import org.springframework.integration.annotation.ServiceActivator;
-import org.springframework.messaging.MessageHandler;
-import org.springframework.integration.gateway.MessagingGatewaySupport;
-import org.springframework.integration.dsl.IntegrationFlow;
-import org.springframework.integration.annotation.EndpointId;
-import org.springframework.messaging.support.GenericMessage;
-import org.springframework.integration.channel.DirectChannel;
-import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.integration.IntegrationMessageHeaderAccessor;
-import io.leasehold.spring.IntegrationEndpointsTest.Feed;
-import org.junit.jupiter.api.AutoClose;
+import org.springframework.integration.acks.AcknowledgmentCallback;
+import org.springframework.integration.annotation.EndpointId;
+import org.springframework.integration.annotation.ServiceActivator;
 import org.springframework.integration.annotation.Transformer;
+import org.springframework.integration.channel.DirectChannel;
+import org.springframework.integration.channel.QueueChannel;
+import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.gateway.MessagingGatewaySupport;
 import org.springframework.integration.jmx.inbound.NotificationListeningMessageProducer;
+import org.springframework.messaging.MessageHandler;
+import org.springframework.messaging.support.GenericMessage;
 
 /** Which endpoints follow the lease, and what happens to a refused message. The application starts as a standby. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -59,7 +60,8 @@ class IntegrationSourcesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Activator.class, AnnotatedClass.class, HandlerBean.class, FlowBean.class, BehindRouters.class})
+    @ValueSource(
+            classes = {Activator.class, AnnotatedClass.class, HandlerBean.class, FlowBean.class, BehindRouters.class})
     void theSourceOfAHandlerFollows(Class<?> handler) {
         runner().withBean("orders", handler).run(context -> {
             assertThat(stopped(context)).containsExactly("feed");
@@ -75,10 +77,13 @@ class IntegrationSourcesTest {
         feed.setOutputChannelName("nullChannel");
         ApplicationContextRunner runner = runner().withBean("orders", Activator.class);
 
-        runner.run(context -> assertThat(context).getFailure().hasMessageContaining("Activator.store: the source of its messages can't be found"));
+        runner.run(context -> assertThat(context)
+                .getFailure()
+                .hasMessageContaining("Activator.store: the source of its messages can't be found"));
         runner.withPropertyValues("lease.listeners=feed").run(context -> {
             assertThat(stopped(context)).containsExactly("feed");
-            assertThatThrownBy(() -> context.getBean(Activator.class).store("order")).isInstanceOf(NotHolderException.class);
+            assertThatThrownBy(() -> context.getBean(Activator.class).store("order"))
+                    .isInstanceOf(NotHolderException.class);
         });
     }
 
@@ -87,21 +92,31 @@ class IntegrationSourcesTest {
     void anEndpointFollowsOnceWhateverItIsCalled(String names, String container) {
         feed.setRole("orders");
         runner().withInitializer(context -> context.getBeanFactory().registerAlias("feed", "alias"))
-                .withPropertyValues("lease.listeners=" + names).run(context -> assertThat(stopped(context)).containsExactly(container));
+                .withPropertyValues("lease.listeners=" + names)
+                .run(context -> assertThat(stopped(context)).containsExactly(container));
     }
 
     @Test
     void anEndpointFollowsOnlyOneLease() {
         feed.setRole("orders");
-        application().withPropertyValues("lease.store=none", "lease.leases.a.listeners=feed", "lease.leases.b.listeners=role:orders")
-                .run(context -> assertThat(context).getFailure().hasMessageContaining("follows two leases").hasMessageContaining("shares an endpoint"));
+        application()
+                .withPropertyValues(
+                        "lease.store=none", "lease.leases.a.listeners=feed", "lease.leases.b.listeners=role:orders")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("follows two leases")
+                        .hasMessageContaining("shares an endpoint"));
     }
 
     @Test
     void aFlowFollowsByItsName() {
         Feed ofFlow = new Feed();
-        runner().withBean("flow", IntegrationFlow.class, () -> IntegrationFlow.from(ofFlow).handle(message -> {}).get())
-                .withPropertyValues("lease.listeners=flow").run(context -> {
+        runner().withBean(
+                        "flow",
+                        IntegrationFlow.class,
+                        () -> IntegrationFlow.from(ofFlow).handle(message -> {}).get())
+                .withPropertyValues("lease.listeners=flow")
+                .run(context -> {
                     assertThat(ofFlow.isRunning()).isFalse();
                     assertThatThrownBy(() -> ofFlow.emit("early")).isInstanceOf(NotHolderException.class);
                     other.close();
@@ -118,12 +133,14 @@ class IntegrationSourcesTest {
         runner().withBean("disabled", Feed.class, () -> disabled)
                 .withBean("server", MessagingGatewaySupport.class, () -> new MessagingGatewaySupport() {})
                 .withBean("notifications", LocalNotifications.class)
-                .withPropertyValues("lease.listeners=*").run(context -> assertThat(stopped(context)).containsExactly("feed"));
+                .withPropertyValues("lease.listeners=*")
+                .run(context -> assertThat(stopped(context)).containsExactly("feed"));
     }
 
     @Test
     void anAdapterWithoutARoleCausesNoUpgradeWarning(CapturedOutput output) {
-        runner().run(context -> assertThat(output).contains("including [feed]").doesNotContain("lease.listeners is not set"));
+        runner().run(context ->
+                assertThat(output).contains("including [feed]").doesNotContain("lease.listeners is not set"));
     }
 
     @Test
@@ -131,7 +148,8 @@ class IntegrationSourcesTest {
         feed.setRole("orders");
         runner().withPropertyValues("lease.listeners=role:orders").run(context -> {
             context.getBean("input", DirectChannel.class).subscribe(message -> {
-                throw new IllegalStateException(message.getPayload().equals("fenced") ? new StateFenceException("memory", 1, 2) : null);
+                throw new IllegalStateException(
+                        message.getPayload().equals("fenced") ? new StateFenceException("memory", 1, 2) : null);
             });
             assertThatThrownBy(() -> feed.emit("early")).isInstanceOf(NotHolderException.class);
             other.close();
@@ -150,13 +168,15 @@ class IntegrationSourcesTest {
         AcknowledgmentCallback callback = reply::complete;
         SourcePollingChannelAdapter poller = new SourcePollingChannelAdapter();
         poller.setRole("orders");
-        poller.setSource(() -> new GenericMessage<>("order", Map.of(IntegrationMessageHeaderAccessor.ACKNOWLEDGMENT_CALLBACK, callback)));
+        poller.setSource(() -> new GenericMessage<>(
+                "order", Map.of(IntegrationMessageHeaderAccessor.ACKNOWLEDGMENT_CALLBACK, callback)));
         poller.setOutputChannel((message, timeout) -> {
             throw new NotHolderException("The term has ended");
         });
         other.close();
 
-        runner().withBean(SourcePollingChannelAdapter.class, () -> poller).withPropertyValues("lease.listeners=role:orders")
+        runner().withBean(SourcePollingChannelAdapter.class, () -> poller)
+                .withPropertyValues("lease.listeners=role:orders")
                 .run(context -> assertThat(reply.get()).isEqualTo(AcknowledgmentCallback.Status.REQUEUE));
     }
 
@@ -168,34 +188,49 @@ class IntegrationSourcesTest {
         second.setRole("orders");
         feed.setRole("orders");
         other.close();
-        runner().withBean("second", Feed.class, () -> second).withPropertyValues("lease.listeners=role:orders").run(context -> {
-            await().until(() -> feed.isRunning() && second.isRunning());
-            CompletableFuture<Void> emitted = CompletableFuture.runAsync(() -> second.emit("slow"));
-            try {
-                await().until(() -> context.getBean(LeaderLifecycle.class).listeners().inFlight() == 1);
-                context.getBean(LeaderLease.class).stepDown();
-                await().until(() -> !feed.isRunning() && !second.isRunning());
-            } finally {
-                proceed.complete(true);
-            }
-            emitted.join();
-        });
+        runner().withBean("second", Feed.class, () -> second)
+                .withPropertyValues("lease.listeners=role:orders")
+                .run(context -> {
+                    await().until(() -> feed.isRunning() && second.isRunning());
+                    CompletableFuture<Void> emitted = CompletableFuture.runAsync(() -> second.emit("slow"));
+                    try {
+                        await().until(() -> context.getBean(LeaderLifecycle.class)
+                                        .listeners()
+                                        .inFlight()
+                                == 1);
+                        context.getBean(LeaderLease.class).stepDown();
+                        await().until(() -> !feed.isRunning() && !second.isRunning());
+                    } finally {
+                        proceed.complete(true);
+                    }
+                    emitted.join();
+                });
     }
 
     @Test
     void aChannelThatChangesThreadsIsReported(CapturedOutput output) {
         feed.setOutputChannelName("queue");
-        runner().withBean("queue", QueueChannel.class).withPropertyValues("lease.listeners=feed")
+        runner().withBean("queue", QueueChannel.class)
+                .withPropertyValues("lease.listeners=feed")
                 .run(context -> assertThat(output).contains("Its messages change threads in bean 'queue'"));
     }
 
     @Test
-    void aCallThatCannotBeTracedIsReportedUnlessTheSourceFollows(CapturedOutput output) {
-        ApplicationContextRunner runner = runner().withBean(OrderService.class).withBean(CallingFlow.class);
+    void aCallThatCannotBeTracedIsReported(CapturedOutput output) {
+        runner().withBean(OrderService.class)
+                .withBean(CallingFlow.class)
+                .run(context -> assertThat(output).contains("If messages of [feed] reach the @LeaderOnly method"));
+    }
 
-        runner.withPropertyValues("lease.listeners=feed").run(context -> assertThat(output).doesNotContain("If messages of"));
-        feed.setOutputChannelName("input");
-runner.run(context -> assertThat(output).contains("If messages of [feed] reach the @LeaderOnly method"));
+    @Test
+    void aCallThatCannotBeTracedIsNotReportedIfTheSourceFollows(CapturedOutput output) {
+        runner().withBean(OrderService.class)
+                .withBean(CallingFlow.class)
+                .withPropertyValues("lease.listeners=feed")
+                .run(context -> {
+                    assertThat(stopped(context)).containsExactly("feed");
+                    assertThat(output).doesNotContain("If messages of");
+                });
     }
 
     private ApplicationContextRunner runner() {
@@ -249,12 +284,17 @@ runner.run(context -> assertThat(output).contains("If messages of [feed] reach t
     static class BehindRouters {
         @Bean
         IntegrationFlow first() {
-            return IntegrationFlow.from("input").transform("payload").route("payload", router -> router.channelMapping("order", "routed")).get();
+            return IntegrationFlow.from("input")
+                    .transform("payload")
+                    .route("payload", router -> router.channelMapping("order", "routed"))
+                    .get();
         }
 
         @Bean
         IntegrationFlow second() {
-            return IntegrationFlow.from("routed").routeToRecipients(router -> router.recipient("last")).get();
+            return IntegrationFlow.from("routed")
+                    .routeToRecipients(router -> router.recipient("last"))
+                    .get();
         }
 
         @LeaderOnly
@@ -280,9 +320,9 @@ runner.run(context -> assertThat(output).contains("If messages of [feed] reach t
         }
 
         @Override
-protected void onInit() {}
+        protected void onInit() {}
 
-@Override
+        @Override
         protected void doStart() {}
 
         @Override

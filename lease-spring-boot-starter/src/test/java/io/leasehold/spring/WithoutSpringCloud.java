@@ -20,7 +20,8 @@ public final class WithoutSpringCloud implements AutoConfigurationImportFilter, 
         boolean[] allowed = new boolean[candidates.length];
         for (int i = 0; i < candidates.length; i++) {
             String name = candidates[i];
-            allowed[i] = name == null || !(name.startsWith("com.google.") || name.startsWith("org.springframework.cloud."));
+            allowed[i] =
+                    name == null || !(name.startsWith("com.google.") || name.startsWith("org.springframework.cloud."));
         }
         return allowed;
     }

@@ -1,11 +1,11 @@
 package io.leasehold.spring.autoconfigure;
 
-import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.LeaseSettings;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.spring.internal.OptionalContainer;
 import java.util.List;
@@ -55,8 +55,9 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
                 .flatMap(ListenerSource::containers)
                 .filter(container -> !(container instanceof OptionalContainer optional && optional.isUnused()))
                 // That release knew endpoints only by their role.
-                .filter(container -> !(container instanceof EndpointContainer) || container.name().startsWith(ListenerNames.ROLE))
-.map(ListenerContainer::name)
+                .filter(container -> !(container instanceof EndpointContainer)
+                        || container.name().startsWith(ListenerNames.ROLE))
+                .map(ListenerContainer::name)
                 .forEach(everywhere::add);
         leases.forEach(lease -> followers(lease).forEach(everywhere::remove));
 

@@ -1,8 +1,9 @@
 package io.leasehold.spring.integration;
 
-import java.util.Map;
 import java.util.List;
+import java.util.Map;
 import org.springframework.messaging.MessageChannel;
+
 /** The input bindings of Spring Cloud Stream, for classes that also run without that library. */
 interface Bindings {
     Bindings NONE = new Bindings() {};

@@ -1,16 +1,18 @@
 package io.leasehold.spring.integration;
 
-import java.util.List;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.stream.Stream;
-import java.util.ArrayList;
-import java.util.Set;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.ListenerNames;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.config.SingletonBeanRegistry;
+import org.springframework.context.ApplicationContext;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.endpoint.AbstractEndpoint;
-import org.springframework.context.ApplicationContext;
+
 /** Offers the endpoint beans as containers: each role, each inbound endpoint, and each flow that has an inbound endpoint. */
 final class EndpointCatalog implements ListenerSource {
     /** Ends the name of the poller behind a {@code Supplier}'s output binding in Spring Cloud Stream. */
@@ -28,19 +30,32 @@ final class EndpointCatalog implements ListenerSource {
         return context.getBeansOfType(AbstractEndpoint.class, false, false);
     }
 
+    /** The flows that exist. Spring Cloud Stream defines flows that fail if they are created before their bindings. */
+    static Map<String, IntegrationFlow> flowsOf(ApplicationContext context) {
+        SingletonBeanRegistry singletons = (SingletonBeanRegistry) context.getAutowireCapableBeanFactory();
+        Map<String, IntegrationFlow> flows = new LinkedHashMap<>();
+        for (String name : context.getBeanNamesForType(IntegrationFlow.class, false, false)) {
+            if (singletons.containsSingleton(name) && context.getBean(name) instanceof IntegrationFlow flow) {
+                flows.put(name, flow);
+            }
+        }
+        return flows;
+    }
+
     @Override
     public Stream<EndpointGroup> containers() {
         Map<String, AbstractEndpoint> endpoints = endpointsOf(context);
         Map<String, List<AbstractEndpoint>> members = new LinkedHashMap<>();
         endpoints.forEach((name, endpoint) -> {
             if (endpoint.getRole() != null) {
-                members.computeIfAbsent(ListenerNames.ROLE + endpoint.getRole(), role -> new ArrayList<>()).add(endpoint);
+                members.computeIfAbsent(ListenerNames.ROLE + endpoint.getRole(), role -> new ArrayList<>())
+                        .add(endpoint);
             }
             if (InboundEndpoint.isInbound(endpoint)) {
                 members.put(name, List.of(endpoint));
             }
         });
-        context.getBeansOfType(IntegrationFlow.class, false, false).forEach((name, flow) -> {
+        flowsOf(context).forEach((name, flow) -> {
             List<AbstractEndpoint> ofFlow = FlowGraph.endpointsOf(flow, endpoints);
             if (ofFlow.stream().anyMatch(InboundEndpoint::isInbound)) {
                 members.put(name, ofFlow);
@@ -49,8 +64,10 @@ final class EndpointCatalog implements ListenerSource {
         return update(members, endpoints.keySet()).stream();
     }
 
-    private synchronized List<EndpointGroup> update(Map<String, List<AbstractEndpoint>> members, Set<String> endpoints) {
-        members.forEach((name, ofGroup) -> groups.computeIfAbsent(name, added -> create(name, ofGroup.get(0), endpoints.contains(name))));
+    private synchronized List<EndpointGroup> update(
+            Map<String, List<AbstractEndpoint>> members, Set<String> endpoints) {
+        members.forEach((name, ofGroup) ->
+                groups.computeIfAbsent(name, added -> create(name, ofGroup.get(0), endpoints.contains(name))));
         // A flow can be removed at runtime, and the next term must not start its endpoints.
         groups.forEach((name, group) -> group.setEndpoints(members.getOrDefault(name, List.of())));
         groups.values().removeIf(group -> group.endpoints().isEmpty() && !group.isFollowed());
@@ -61,8 +78,11 @@ final class EndpointCatalog implements ListenerSource {
         if (name.startsWith(ListenerNames.ROLE)) {
             return new IntegrationEndpoints(name.substring(ListenerNames.ROLE.length()), first, context);
         }
-        boolean matchesWildcard = isEndpoint && first.getRole() == null && first.isAutoStartup()
-                && !InboundEndpoint.isLocal(first) && !name.endsWith(OUTPUT_BINDING);
+        boolean matchesWildcard = isEndpoint
+                && first.getRole() == null
+                && first.isAutoStartup()
+                && !InboundEndpoint.isLocal(first)
+                && !name.endsWith(OUTPUT_BINDING);
         return new EndpointGroup(name, first, matchesWildcard, context);
     }
 }

@@ -1,26 +1,27 @@
 package io.leasehold.spring.integration;
 
-import org.slf4j.Logger;
-import java.util.Collections;
-import java.util.Collection;
-import java.util.Comparator;
-import java.time.Duration;
-import java.util.Objects;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Map;
 import io.leasehold.spring.ListenerContainer;
-import java.util.concurrent.ConcurrentHashMap;
+import io.leasehold.spring.internal.EndpointContainer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.context.SmartLifecycle;
-import org.springframework.integration.endpoint.AbstractPollingEndpoint;
-import io.leasehold.spring.internal.EndpointContainer;
 import org.springframework.context.Phased;
-import org.jspecify.annotations.Nullable;
-import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.endpoint.AbstractPollingEndpoint;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+
 /**
  * Endpoints that follow a lease as one container. They start in the order of their phases. Sources stop first, so that their
  * last messages still find their consumers.
@@ -52,7 +53,9 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     }
 
     final void setEndpoints(Collection<AbstractEndpoint> current) {
-        endpoints = current.stream().sorted(Comparator.comparingInt(Phased::getPhase)).toList();
+        endpoints = current.stream()
+                .sorted(Comparator.comparingInt(Phased::getPhase))
+                .toList();
         sources.keySet().retainAll(current);
     }
 
@@ -79,7 +82,10 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
 
     /** What the user has to ensure, because the guard can't. */
     List<String> advice() {
-        return sources().stream().map(source -> source.advice(false)).filter(Objects::nonNull).toList();
+        return sources().stream()
+                .map(source -> source.advice(false))
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     @Override
@@ -111,7 +117,11 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
 
     @Override
     protected @Nullable String failure() {
-        return sources().stream().map(InboundEndpoint::failure).filter(Objects::nonNull).findFirst().orElse(null);
+        return sources().stream()
+                .map(InboundEndpoint::failure)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
     }
 
     @Override
@@ -170,11 +180,14 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
 
     /** Otherwise a shutdown could close the connection first, and handled messages would be delivered again. */
     private void awaitFlush() {
-        long timeoutNs = Math.min(FLUSH_TIMEOUT.toNanos(), lease().settings().drainTimeout().toNanos() / 2);
+        long timeoutNs = Math.min(
+                FLUSH_TIMEOUT.toNanos(), lease().settings().drainTimeout().toNanos() / 2);
         long begunNs = System.nanoTime();
         waitWhile(() -> isFlushing() && System.nanoTime() - begunNs < timeoutNs);
         if (isFlushing()) {
-            LOG.warn("Listener {} has stopped with unacknowledged messages, which the next leader gets late. Ack or nack every message in its handler", name());
+            LOG.warn(
+                    "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Ack or nack every message in its handler",
+                    name());
         }
     }
 

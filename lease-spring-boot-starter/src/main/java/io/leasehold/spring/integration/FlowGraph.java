@@ -1,25 +1,26 @@
 package io.leasehold.spring.integration;
 
-import org.slf4j.Logger;
-import java.util.LinkedHashMap;
 import java.util.HashMap;
-import java.util.Set;
-import java.util.Map;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.messaging.MessageHandler;
-import org.springframework.integration.endpoint.IntegrationConsumer;
-import org.springframework.integration.support.management.MappingMessageRouterManagement;
 import org.springframework.context.ApplicationContext;
+import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.endpoint.IntegrationConsumer;
 import org.springframework.integration.handler.CompositeMessageHandler;
-import org.springframework.messaging.MessageChannel;
-import org.springframework.messaging.core.DestinationResolutionException;
 import org.springframework.integration.handler.DiscardingMessageHandler;
 import org.springframework.integration.router.RecipientListRouter;
-import org.springframework.integration.dsl.IntegrationFlow;
-import org.jspecify.annotations.Nullable;
-import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.support.management.MappingMessageRouterManagement;
+import org.springframework.messaging.MessageChannel;
+import org.springframework.messaging.MessageHandler;
+import org.springframework.messaging.core.DestinationResolutionException;
+
 /** A snapshot of which channel feeds which. It lacks the channels that are chosen at runtime or by application code. */
 final class FlowGraph {
     private static final Logger LOG = LoggerFactory.getLogger(FlowGraph.class);

@@ -1,26 +1,26 @@
 package io.leasehold.spring.integration;
 
-import org.slf4j.Logger;
-import java.util.stream.Stream;
 import io.leasehold.spring.ListenerSource;
-import java.util.Set;
+import io.leasehold.spring.internal.HandlerSources.Handler;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.integration.channel.PartitionedChannel;
-import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
-import org.springframework.integration.channel.ExecutorChannel;
-import org.springframework.messaging.MessageChannel;
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.integration.endpoint.EventDrivenConsumer;
-import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.ApplicationListener;
-import org.springframework.integration.channel.QueueChannel;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.integration.channel.ExecutorChannel;
+import org.springframework.integration.channel.PartitionedChannel;
+import org.springframework.integration.channel.QueueChannel;
+import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
 import org.springframework.integration.endpoint.AbstractEndpoint;
-import io.leasehold.spring.internal.HandlerSources.Handler;
+import org.springframework.integration.endpoint.EventDrivenConsumer;
+import org.springframework.messaging.MessageChannel;
+import org.springframework.scheduling.annotation.Scheduled;
 
 /** Warns at startup about flows in which the guard can't keep a message from being lost. */
 final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
@@ -60,18 +60,29 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
         for (AbstractEndpoint endpoint : group.endpoints()) {
             MessageChannel first = InboundEndpoint.channelOf(endpoint);
             if (first != null) {
-                graph.downstreamOf(first).stream().filter(FlowWarnings::changesThread).forEach(channel -> warnings.add(
-                        "Its messages change threads in " + channel + ". A hand-over doesn't wait for them, and can't give them back. Use a DirectChannel"));
+                graph.downstreamOf(first).stream()
+                        .filter(FlowWarnings::changesThread)
+                        .forEach(
+                                channel -> warnings.add(
+                                        "Its messages change threads in " + channel
+                                                + ". A hand-over doesn't wait for them, and can't give them back. Use a DirectChannel"));
             } else if (endpoint instanceof EventDrivenConsumer consumer) {
-                graph.sourcesOf(consumer.getInputChannel()).stream().filter(source -> !following.contains(source)).forEach(source -> warnings.add(
-                        "Its source '" + source + "' doesn't, so a standby receives messages without their consumer. Add the source to lease.listeners"));
+                graph.sourcesOf(consumer.getInputChannel()).stream()
+                        .filter(source -> !following.contains(source))
+                        .forEach(
+                                source -> warnings.add(
+                                        "Its source '" + source
+                                                + "' doesn't, so a standby receives messages without their consumer. Add the source to lease.listeners"));
             }
         }
         warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
     }
 
     private static boolean changesThread(MessageChannel channel) {
-        return channel instanceof QueueChannel || channel instanceof ExecutorChannel || channel instanceof PartitionedChannel || channel instanceof ReactiveStreamsSubscribableChannel;
+        return channel instanceof QueueChannel
+                || channel instanceof ExecutorChannel
+                || channel instanceof PartitionedChannel
+                || channel instanceof ReactiveStreamsSubscribableChannel;
     }
 
     /** A call in a lambda, or by {@code handle(bean, "method")}, is invisible. That the bean was injected is the only sign. */
@@ -79,13 +90,18 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
         if (AnnotatedElementUtils.hasAnnotation(method.method(), Scheduled.class)) {
             return;
         }
-        List<String> sources = Stream.concat(Stream.of(method.beanName()), Stream.of(context.getBeanFactory().getDependentBeans(method.beanName())))
+        List<String> sources = Stream.concat(
+                        Stream.of(method.beanName()),
+                        Stream.of(context.getBeanFactory().getDependentBeans(method.beanName())))
                 .flatMap(caller -> tracer.sourcesOfBean(caller).stream())
                 .filter(source -> !following.contains(source))
                 .distinct()
                 .toList();
         if (!sources.isEmpty()) {
-            LOG.warn("If messages of {} reach the @LeaderOnly method {}, a standby skips the call and acknowledges them. In that case, add these sources to lease.listeners", sources, method);
+            LOG.warn(
+                    "If messages of {} reach the @LeaderOnly method {}, a standby skips the call and acknowledges them. In that case, add these sources to lease.listeners",
+                    sources,
+                    method);
         }
     }
 }

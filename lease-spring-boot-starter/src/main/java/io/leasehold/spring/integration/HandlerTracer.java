@@ -1,37 +1,37 @@
 package io.leasehold.spring.integration;
 
-import org.slf4j.Logger;
-import java.util.regex.Pattern;
-import java.util.Collection;
-import java.util.stream.Stream;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.HandlerSources;
+import io.leasehold.spring.internal.NamedListeners;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
-import java.util.Set;
-import java.util.Map;
+import java.util.Collection;
 import java.util.LinkedHashSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.messaging.MessageHandler;
-import org.springframework.integration.endpoint.IntegrationConsumer;
-import io.leasehold.spring.internal.HandlerSources;
-import org.springframework.integration.annotation.Router;
-import org.springframework.integration.annotation.Aggregator;
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
-import org.springframework.integration.annotation.ServiceActivator;
-import io.leasehold.spring.internal.NamedListeners;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.integration.annotation.Transformer;
-import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.annotation.Aggregator;
 import org.springframework.integration.annotation.EndpointId;
-import org.springframework.integration.config.MessagingAnnotationBeanPostProcessor;
-import org.jspecify.annotations.Nullable;
 import org.springframework.integration.annotation.Filter;
-import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.annotation.Router;
+import org.springframework.integration.annotation.ServiceActivator;
 import org.springframework.integration.annotation.Splitter;
-import io.leasehold.spring.UnsuitableListenerException;
+import org.springframework.integration.annotation.Transformer;
+import org.springframework.integration.config.MessagingAnnotationBeanPostProcessor;
+import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.endpoint.IntegrationConsumer;
+import org.springframework.messaging.MessageHandler;
 
 /** Traces a {@code @LeaderOnly} handler upstream to its inbound endpoints and bindings. */
 @SuppressWarnings("deprecation")
@@ -50,9 +50,11 @@ final class HandlerTracer implements HandlerSources {
     @Override
     public Collection<String> of(Handler handler) {
         // Spring Integration creates the endpoints of annotated methods in this callback, which may not have run yet.
-        context.getBeansOfType(MessagingAnnotationBeanPostProcessor.class, false, false).values()
+        context.getBeansOfType(MessagingAnnotationBeanPostProcessor.class, false, false)
+                .values()
                 .forEach(MessagingAnnotationBeanPostProcessor::afterSingletonsInstantiated);
-        boolean isFunction = handler.isFactory() || FUNCTIONAL.contains(handler.method().getName());
+        boolean isFunction =
+                handler.isFactory() || FUNCTIONAL.contains(handler.method().getName());
         Set<String> sources = new LinkedHashSet<>(isFunction ? bindingsOf(handler) : List.of());
         List<AbstractEndpoint> endpoints = new ArrayList<>(endpointsOfMethod(handler));
         if (isFunction) {
@@ -62,7 +64,9 @@ final class HandlerTracer implements HandlerSources {
         if (!sources.isEmpty()) {
             return sources;
         }
-        if (!endpoints.isEmpty() || isHandlerMethod(handler.method()) || (isFunction && MessageHandler.class.isAssignableFrom(handler.type()))) {
+        if (!endpoints.isEmpty()
+                || isHandlerMethod(handler.method())
+                || (isFunction && MessageHandler.class.isAssignableFrom(handler.type()))) {
             return namedInstead(handler);
         }
         skippable.add(handler);
@@ -76,7 +80,8 @@ final class HandlerTracer implements HandlerSources {
 
     /** The sources of the messages that a flow, a handler bean or a function receives. */
     List<String> sourcesOfBean(String bean) {
-        return Stream.concat(bindings().ofFunction(bean).stream(), sourcesOf(endpointsOfBean(bean)).stream()).toList();
+        return Stream.concat(bindings().ofFunction(bean).stream(), sourcesOf(endpointsOfBean(bean)).stream())
+                .toList();
     }
 
     FlowGraph graph() {
@@ -89,7 +94,9 @@ final class HandlerTracer implements HandlerSources {
 
     private List<String> bindingsOf(Handler handler) {
         List<String> names = bindings().ofFunction(handler.beanName());
-        if (!handler.isFactory() && AnnotatedElementUtils.hasAnnotation(handler.method(), LeaderOnly.class) && names.stream().anyMatch(bindings()::isReactive)) {
+        if (!handler.isFactory()
+                && AnnotatedElementUtils.hasAnnotation(handler.method(), LeaderOnly.class)
+                && names.stream().anyMatch(bindings()::isReactive)) {
             throw new UnsuitableListenerException(
                     "@LeaderOnly on " + handler + ": a reactive function is called once, before any instance leads.",
                     "Remove the annotation, and name " + names + " in lease.listeners.");
@@ -114,13 +121,15 @@ final class HandlerTracer implements HandlerSources {
     }
 
     private List<AbstractEndpoint> endpointsOfMethod(Handler handler) {
-        return endpointsNamedAfter(handler.beanName() + "." + handler.method().getName(),
+        return endpointsNamedAfter(
+                handler.beanName() + "." + handler.method().getName(),
                 AnnotatedElementUtils.findMergedAnnotation(handler.method(), EndpointId.class));
     }
 
     private List<AbstractEndpoint> endpointsOfBean(String name) {
         // Inner beans, prototypes and beans in creation can't be looked up without side effects.
-        if (!(context.getAutowireCapableBeanFactory() instanceof SingletonBeanRegistry singletons) || !singletons.containsSingleton(name)) {
+        if (!(context.getAutowireCapableBeanFactory() instanceof SingletonBeanRegistry singletons)
+                || !singletons.containsSingleton(name)) {
             return List.of();
         }
         Object bean = context.getBean(name);
@@ -129,13 +138,17 @@ final class HandlerTracer implements HandlerSources {
             return FlowGraph.endpointsOf(flow, all);
         }
         Stream<AbstractEndpoint> using = all.values().stream()
-                .filter(endpoint -> bean.equals(endpoint instanceof IntegrationConsumer consumer ? consumer.getHandler() : endpoint));
-        return Stream.concat(using, endpointsNamedAfter(name, context.findAnnotationOnBean(name, EndpointId.class)).stream()).toList();
+                .filter(endpoint -> bean.equals(
+                        endpoint instanceof IntegrationConsumer consumer ? consumer.getHandler() : endpoint));
+        return Stream.concat(
+                        using, endpointsNamedAfter(name, context.findAnnotationOnBean(name, EndpointId.class)).stream())
+                .toList();
     }
 
     /** Uses Spring Integration's documented bean names, such as {@code orders.store.serviceActivator}. */
     private List<AbstractEndpoint> endpointsNamedAfter(String owner, @Nullable EndpointId id) {
-        Pattern names = Pattern.compile(id == null ? Pattern.quote(owner) + "\\.\\w+(#\\d+)?" : Pattern.quote(id.value()));
+        Pattern names =
+                Pattern.compile(id == null ? Pattern.quote(owner) + "\\.\\w+(#\\d+)?" : Pattern.quote(id.value()));
         return EndpointCatalog.endpointsOf(context).entrySet().stream()
                 .filter(endpoint -> names.matcher(endpoint.getKey()).matches())
                 .map(Map.Entry::getValue)
@@ -143,7 +156,13 @@ final class HandlerTracer implements HandlerSources {
     }
 
     private static boolean isHandlerMethod(Method method) {
-        return Stream.of(ServiceActivator.class, Transformer.class, Filter.class, Router.class, Splitter.class, Aggregator.class)
+        return Stream.of(
+                        ServiceActivator.class,
+                        Transformer.class,
+                        Filter.class,
+                        Router.class,
+                        Splitter.class,
+                        Aggregator.class)
                 .anyMatch(annotation -> AnnotatedElementUtils.hasAnnotation(method, annotation));
     }
 
@@ -153,14 +172,19 @@ final class HandlerTracer implements HandlerSources {
         if (annotation == null) {
             annotation = AnnotatedElementUtils.findMergedAnnotation(handler.type(), LeaderOnly.class);
         }
-        List<String> named = context.getBean(NamedListeners.class).namedFor(annotation == null ? "" : annotation.value());
+        List<String> named =
+                context.getBean(NamedListeners.class).namedFor(annotation == null ? "" : annotation.value());
         if (named.isEmpty()) {
             throw new UnsuitableListenerException(
-                    "@LeaderOnly on " + handler + ": the source of its messages can't be found, so a standby would consume them without handling them.",
+                    "@LeaderOnly on " + handler
+                            + ": the source of its messages can't be found, so a standby would consume them without handling them.",
                     "Name the inbound adapter, its role or the binding in lease.listeners. If your own code sends the messages, move @LeaderOnly to that code.");
         }
         if (untraced.add(handler)) {
-            LOG.warn("@LeaderOnly on {}: the source of its messages can't be found. Check that it is among the lease's listeners {}", handler, named);
+            LOG.warn(
+                    "@LeaderOnly on {}: the source of its messages can't be found. Check that it is among the lease's listeners {}",
+                    handler,
+                    named);
         }
         return named;
     }

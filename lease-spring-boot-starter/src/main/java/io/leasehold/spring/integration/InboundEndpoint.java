@@ -1,20 +1,19 @@
 package io.leasehold.spring.integration;
 
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
-import org.springframework.integration.gateway.MessagingGatewaySupport;
-import org.springframework.messaging.MessageChannel;
-import org.springframework.messaging.Message;
 import org.springframework.integration.StaticMessageHeaderAccessor;
 import org.springframework.integration.acks.AcknowledgmentCallback;
-import org.springframework.integration.endpoint.MessageProducerSupport;
-import org.jspecify.annotations.Nullable;
-import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
 import org.springframework.integration.endpoint.AbstractEndpoint;
-import org.springframework.util.ClassUtils;
+import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.gateway.MessagingGatewaySupport;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageChannel;
 
 /** An adapter or gateway that brings messages in. A subclass knows how its broker takes a message back. */
 class InboundEndpoint {
@@ -94,7 +93,9 @@ class InboundEndpoint {
 
     private void guardOutput(@Nullable MessageChannel channel, Consumer<MessageChannel> place, EndpointGroup group) {
         // A reactive channel takes a whole flow at once instead of messages.
-        if (channel != null && !(channel instanceof IntegrationChannel) && !(channel instanceof ReactiveStreamsSubscribableChannel)) {
+        if (channel != null
+                && !(channel instanceof IntegrationChannel)
+                && !(channel instanceof ReactiveStreamsSubscribableChannel)) {
             place.accept(new IntegrationChannel(group, this, channel));
         }
     }
@@ -107,7 +108,8 @@ class InboundEndpoint {
 
     /** Throws if an error message reports a refusal. An error flow that took it would acknowledge the refused message. */
     final void rethrowRefusal(Message<?> error) {
-        RuntimeException refusal = error.getPayload() instanceof Throwable failure ? IntegrationChannel.refusalIn(failure) : null;
+        RuntimeException refusal =
+                error.getPayload() instanceof Throwable failure ? IntegrationChannel.refusalIn(failure) : null;
         if (refusal != null) {
             raise(refusal);
         }
@@ -134,14 +136,18 @@ class InboundEndpoint {
     }
 
     /** What the user has to ensure, because the guard can't. Null for nothing. */
-    @Nullable String advice(boolean isBinding) {
-        return isBinding ? "Its binder gets an exception for a refused message. Check that it then delivers the message again" : null;
+    @Nullable
+    String advice(boolean isBinding) {
+        return isBinding
+                ? "Its binder gets an exception for a refused message. Check that it then delivers the message again"
+                : null;
     }
 
     void beforeStart() {}
 
     /** Why the endpoint no longer receives messages. Null if no failure is known. */
-    @Nullable String failure() {
+    @Nullable
+    String failure() {
         return null;
     }
 

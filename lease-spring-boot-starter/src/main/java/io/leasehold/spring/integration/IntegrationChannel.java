@@ -1,16 +1,17 @@
 package io.leasehold.spring.integration;
 
-import io.leasehold.state.StateFenceException;
 import io.leasehold.NotHolderException;
-import java.util.Set;
+import io.leasehold.state.StateFenceException;
 import java.util.Collections;
-import org.jspecify.annotations.Nullable;
-import org.springframework.messaging.MessageChannel;
-import org.springframework.messaging.Message;
 import java.util.IdentityHashMap;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageChannel;
 
 /** The guard between one inbound endpoint and its channel. It is not in the channel itself, into which others may send as well. */
-record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageChannel channel) implements MessageChannel {
+record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageChannel channel)
+        implements MessageChannel {
 
     /** The exception among the causes that says that this instance doesn't lead. Null for any other failure. */
     static @Nullable RuntimeException refusalIn(Throwable failure) {

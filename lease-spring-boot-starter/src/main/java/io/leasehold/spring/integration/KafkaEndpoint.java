@@ -2,6 +2,7 @@ package io.leasehold.spring.integration;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.endpoint.AbstractEndpoint;
+
 /** An inbound endpoint for Kafka. */
 final class KafkaEndpoint extends InboundEndpoint {
     private volatile boolean ended;
@@ -22,14 +23,17 @@ final class KafkaEndpoint extends InboundEndpoint {
     }
 
     @Override
-    @Nullable String failure() {
+    @Nullable
+    String failure() {
         return ended ? "a refused record has ended the Kafka consumer" : null;
     }
 
     @Override
     String advice(boolean isBinding) {
         return "Unless its container has stopImmediate set, a hand-over waits for all polled records, and may repeat them"
-                + (isBinding ? "" : ". If it has a retry recoverer, that has to rethrow an Error among the causes, or a refused record is lost");
+                + (isBinding
+                        ? ""
+                        : ". If it has a retry recoverer, that has to rethrow an Error among the causes, or a refused record is lost");
     }
 
     /** Ends the consumer without a commit. After an exception, the container's error handler would skip the record. */

@@ -1,18 +1,19 @@
 package io.leasehold.spring.integration;
 
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.context.ApplicationContext;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.cloud.stream.binding.BindingService;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.integration.endpoint.AbstractEndpoint;
+
 /** Lets Spring Integration endpoints and Spring Cloud Stream bindings follow a lease. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(AbstractEndpoint.class)

@@ -1,20 +1,20 @@
 package io.leasehold.spring.integration;
 
-import java.util.Collection;
-import java.util.List;
-import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
-import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
-import org.springframework.beans.factory.BeanFactory;
-import com.google.cloud.spring.pubsub.core.health.HealthTracker;
-import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
-import org.springframework.messaging.Message;
-import org.springframework.core.NestedExceptionUtils;
-import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
-import org.jspecify.annotations.Nullable;
-import org.springframework.integration.endpoint.AbstractEndpoint;
 import com.google.api.core.ApiService.State;
 import com.google.cloud.pubsub.v1.Subscriber;
+import com.google.cloud.spring.pubsub.core.health.HealthTracker;
+import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
+import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import com.google.pubsub.v1.ProjectSubscriptionName;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.messaging.Message;
 
 /**
  * The inbound adapter of Google Cloud Pub/Sub. Its stop only closes the stream, and the client goes on delivering up to 1,000
@@ -27,7 +27,9 @@ final class PubSubEndpoint extends InboundEndpoint {
     PubSubEndpoint(AbstractEndpoint endpoint, BeanFactory beans) {
         super(endpoint);
         PubSubInboundChannelAdapter adapter = (PubSubInboundChannelAdapter) endpoint;
-        HealthTrackerRegistry existing = adapter.healthCheckEnabled() ? beans.getBeanProvider(HealthTrackerRegistry.class).getIfUnique() : null;
+        HealthTrackerRegistry existing = adapter.healthCheckEnabled()
+                ? beans.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()
+                : null;
         seesSubscriber = existing != null || !adapter.healthCheckEnabled();
         if (seesSubscriber) {
             adapter.setHealthTrackerRegistry(new SubscriberObserver(existing));
@@ -44,20 +46,27 @@ final class PubSubEndpoint extends InboundEndpoint {
 
     @Override
     boolean givesBackPrefetched(Message<?> message) {
-        return GcpPubSubHeaders.getOriginalMessage(message).map(BasicAcknowledgeablePubsubMessage::nack).isPresent();
+        return GcpPubSubHeaders.getOriginalMessage(message)
+                .map(BasicAcknowledgeablePubsubMessage::nack)
+                .isPresent();
     }
 
     @Override
-    @Nullable String advice(boolean isBinding) {
-        return seesSubscriber ? null : "A failed subscription isn't noticed. Make the adapter's HealthTrackerRegistry the only bean of that type";
+    @Nullable
+    String advice(boolean isBinding) {
+        return seesSubscriber
+                ? null
+                : "A failed subscription isn't noticed. Make the adapter's HealthTrackerRegistry the only bean of that type";
     }
 
     @Override
-    @Nullable String failure() {
+    @Nullable
+    String failure() {
         Subscriber current = subscriber;
         return current != null && current.state() == State.FAILED
                 ? "the subscription " + current.getSubscriptionNameString() + " has ended: "
-                        + NestedExceptionUtils.getMostSpecificCause(current.failureCause()).getMessage()
+                        + NestedExceptionUtils.getMostSpecificCause(current.failureCause())
+                                .getMessage()
                 : null;
     }
 

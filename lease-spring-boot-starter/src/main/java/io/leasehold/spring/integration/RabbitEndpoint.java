@@ -1,8 +1,9 @@
 package io.leasehold.spring.integration;
 
-import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.integration.endpoint.AbstractEndpoint;
+
 /** An inbound endpoint for RabbitMQ. */
 final class RabbitEndpoint extends InboundEndpoint {
 
@@ -17,7 +18,10 @@ final class RabbitEndpoint extends InboundEndpoint {
     }
 
     @Override
-    @Nullable String advice(boolean isBinding) {
-        return isBinding ? null : "If it has a retry recoverer, that has to rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost";
+    @Nullable
+    String advice(boolean isBinding) {
+        return isBinding
+                ? null
+                : "If it has a retry recoverer, that has to rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost";
     }
 }

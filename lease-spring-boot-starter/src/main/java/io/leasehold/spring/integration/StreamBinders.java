@@ -1,17 +1,18 @@
 package io.leasehold.spring.integration;
 
-import java.util.stream.Stream;
 import java.util.ArrayList;
 import java.util.List;
-import org.springframework.cloud.stream.binder.DefaultBinderFactory;
-import org.springframework.cloud.stream.binder.Binder;
-import org.springframework.integration.endpoint.MessageProducerSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.stream.binder.AbstractMessageChannelBinder;
+import org.springframework.cloud.stream.binder.Binder;
+import org.springframework.cloud.stream.binder.DefaultBinderFactory;
+import org.springframework.cloud.stream.config.ConsumerEndpointCustomizer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.integration.core.MessageProducer;
-import org.springframework.cloud.stream.config.ConsumerEndpointCustomizer;
 import org.springframework.integration.endpoint.AbstractEndpoint;
-import org.springframework.cloud.stream.binder.AbstractMessageChannelBinder;
+import org.springframework.integration.endpoint.MessageProducerSupport;
+
 /**
  * Observes the consumer endpoints that binders create. They aren't beans, and a binder shows them only to its one {@link
  * ConsumerEndpointCustomizer}. The application's own customizer is still called.
@@ -48,8 +49,10 @@ final class StreamBinders implements DefaultBinderFactory.Listener {
     static void customize(ConfigurableApplicationContext context) {
         for (String name : context.getBeanNamesForType(Binder.class)) {
             if (context.getBean(name) instanceof AbstractMessageChannelBinder<?, ?, ?> binder) {
-                List<ConsumerEndpointCustomizer<MessageProducer>> injected = Stream.of(context.getBeanFactory().getDependenciesForBean(name))
-                        .filter(bean -> context.containsBean(bean) && context.isTypeMatch(bean, ConsumerEndpointCustomizer.class))
+                List<ConsumerEndpointCustomizer<MessageProducer>> injected = Stream.of(
+                                context.getBeanFactory().getDependenciesForBean(name))
+                        .filter(bean -> context.containsBean(bean)
+                                && context.isTypeMatch(bean, ConsumerEndpointCustomizer.class))
                         .map(bean -> (ConsumerEndpointCustomizer<MessageProducer>) context.getBean(bean))
                         .toList();
                 binder.setConsumerEndpointCustomizer((endpoint, destination, group) -> {

@@ -1,19 +1,19 @@
 package io.leasehold.spring.integration;
 
-import java.util.stream.Stream;
-import java.util.Objects;
+import io.leasehold.spring.UnsuitableListenerException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.stream.config.BindingServiceProperties;
 import org.springframework.context.ApplicationContext;
-import org.springframework.messaging.support.ChannelInterceptor;
+import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
+import org.springframework.messaging.support.ChannelInterceptor;
 import org.springframework.messaging.support.InterceptableChannel;
 import org.springframework.util.StringUtils;
-import org.springframework.cloud.stream.config.BindingServiceProperties;
-import org.jspecify.annotations.Nullable;
-import org.springframework.integration.endpoint.AbstractEndpoint;
-import io.leasehold.spring.UnsuitableListenerException;
 
 /** An input binding of Spring Cloud Stream. Its binder creates an endpoint for each destination, possibly after the election. */
 @SuppressWarnings("deprecation")
@@ -28,8 +28,13 @@ final class StreamBinding extends EndpointGroup {
     private volatile boolean started;
     private volatile boolean unsupported;
 
-    StreamBinding(String name, StreamBindings bindings, BindingServiceProperties properties, ApplicationContext context) {
-        super(name, bindings, !name.equals(BUS) && properties.getConsumerProperties(name).isAutoStartup(), context);
+    StreamBinding(
+            String name, StreamBindings bindings, BindingServiceProperties properties, ApplicationContext context) {
+        super(
+                name,
+                bindings,
+                !name.equals(BUS) && properties.getConsumerProperties(name).isAutoStartup(),
+                context);
         this.bindings = bindings;
         this.properties = properties;
         this.context = context;
@@ -53,7 +58,8 @@ final class StreamBinding extends EndpointGroup {
         synchronized (lock) {
             endpoint.setAutoStartup(false);
             guardErrorChannels(guard(endpoint));
-            setEndpoints(Stream.concat(endpoints().stream(), Stream.of(endpoint)).toList());
+            setEndpoints(
+                    Stream.concat(endpoints().stream(), Stream.of(endpoint)).toList());
             if (started) {
                 endpoint.start();
             }
@@ -63,7 +69,8 @@ final class StreamBinding extends EndpointGroup {
     /** After its retries, a binder sends to this channel directly. Its subscribers discard or dead-letter the message. */
     private void guardErrorChannels(InboundEndpoint source) {
         for (String bean : context.getBeanDefinitionNames()) {
-            if (bean.endsWith("." + name() + ".errors") && context.getBean(bean) instanceof InterceptableChannel errors) {
+            if (bean.endsWith("." + name() + ".errors")
+                    && context.getBean(bean) instanceof InterceptableChannel errors) {
                 errors.addInterceptor(0, new ChannelInterceptor() {
                     @Override
                     public Message<?> preSend(Message<?> error, MessageChannel channel) {
@@ -78,7 +85,8 @@ final class StreamBinding extends EndpointGroup {
     void requireSupported() {
         if (unsupported) {
             throw new UnsuitableListenerException(
-                    "The binding '" + name() + "' is to follow the lease, but its binder doesn't show its consumer endpoint.",
+                    "The binding '" + name()
+                            + "' is to follow the lease, but its binder doesn't show its consumer endpoint.",
                     "If a BinderCustomizer sets a ConsumerEndpointCustomizer, define that as a bean instead. Otherwise, take the binding out of lease.listeners.");
         }
     }
@@ -86,12 +94,18 @@ final class StreamBinding extends EndpointGroup {
     @Override
     List<String> advice() {
         List<String> advice = new ArrayList<>();
-        sources().stream().map(source -> source.advice(true)).filter(Objects::nonNull).forEach(advice::add);
+        sources().stream()
+                .map(source -> source.advice(true))
+                .filter(Objects::nonNull)
+                .forEach(advice::add);
         if (!StringUtils.hasText(properties.getGroup(name()))) {
-            advice.add("It has no group. Unless all instances share one subscription, a hand-over loses or repeats messages. Set spring.cloud.stream.bindings." + name() + ".group");
+            advice.add(
+                    "It has no group. Unless all instances share one subscription, a hand-over loses or repeats messages. Set spring.cloud.stream.bindings."
+                            + name() + ".group");
         }
         if (bindings.isReactive(name())) {
-            advice.add("Its function is reactive. A hand-over doesn't wait for its messages, and can't give them back. Use a function that takes one message");
+            advice.add(
+                    "Its function is reactive. A hand-over doesn't wait for its messages, and can't give them back. Use a function that takes one message");
         }
         return advice;
     }

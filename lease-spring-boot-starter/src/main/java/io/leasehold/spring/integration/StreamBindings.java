@@ -1,42 +1,43 @@
 package io.leasehold.spring.integration;
 
-import org.slf4j.Logger;
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.NamedListeners;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
-import io.leasehold.spring.ListenerSource;
-import java.util.LinkedHashMap;
-import java.util.Objects;
-import java.util.Map;
-import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.leasehold.spring.internal.ListenerNames;
+import org.springframework.cloud.function.context.FunctionCatalog;
+import org.springframework.cloud.function.context.catalog.SimpleFunctionRegistry.FunctionInvocationWrapper;
 import org.springframework.cloud.function.context.config.RoutingFunction;
-import io.leasehold.spring.internal.NamedListeners;
-import org.springframework.context.event.SmartApplicationListener;
-import org.springframework.messaging.MessageChannel;
+import org.springframework.cloud.stream.binder.Binding;
+import org.springframework.cloud.stream.binder.BindingCreatedEvent;
 import org.springframework.cloud.stream.binding.Bindable;
+import org.springframework.cloud.stream.config.BindingServiceProperties;
+import org.springframework.cloud.stream.function.BindableFunctionProxyFactory;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextRefreshedEvent;
-import org.springframework.cloud.stream.binder.Binding;
-import org.springframework.cloud.stream.function.BindableFunctionProxyFactory;
-import org.springframework.cloud.stream.binder.BindingCreatedEvent;
-import org.springframework.context.ApplicationEvent;
-import org.springframework.cloud.function.context.FunctionCatalog;
-import org.springframework.cloud.stream.config.BindingServiceProperties;
-import org.jspecify.annotations.Nullable;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.util.function.SingletonSupplier;
+import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.integration.endpoint.AbstractEndpoint;
-import org.springframework.cloud.function.context.catalog.SimpleFunctionRegistry.FunctionInvocationWrapper;
+import org.springframework.messaging.MessageChannel;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Offers the input bindings that Spring Cloud Stream declares at startup as containers. */
 final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, SmartApplicationListener {
     private static final Logger LOG = LoggerFactory.getLogger(StreamBindings.class);
 
     /** The container is null if the binding has no channel, as with a polled consumer or Kafka Streams. */
-    private record Input(String name, String function, @Nullable StreamBinding container) {
+    private record Input(
+            String name, String function, @Nullable StreamBinding container) {
         boolean calls(String bean) {
             return Stream.of(function.split("[|,]", -1)).map(String::trim).anyMatch(bean::equals);
         }
@@ -53,17 +54,24 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
     }
 
     private List<Input> findInputs() {
-        BindingServiceProperties properties = context.getBeanProvider(BindingServiceProperties.class).getIfAvailable();
+        BindingServiceProperties properties =
+                context.getBeanProvider(BindingServiceProperties.class).getIfAvailable();
         if (properties == null) {
             return List.of();
         }
         Map<String, Input> found = new LinkedHashMap<>();
         for (Bindable bindable : context.getBeansOfType(Bindable.class).values()) {
-            String function = bindable instanceof BindableFunctionProxyFactory factory ? factory.getFunctionDefinition() : null;
+            String function =
+                    bindable instanceof BindableFunctionProxyFactory factory ? factory.getFunctionDefinition() : null;
             for (String name : bindable.getInputs()) {
                 boolean hasChannel = context.containsBean(name) && context.getBean(name) instanceof MessageChannel;
                 if (function != null || !found.containsKey(name)) {
-                    found.put(name, new Input(name, Objects.requireNonNullElse(function, ""), hasChannel ? new StreamBinding(name, this, properties, context) : null));
+                    found.put(
+                            name,
+                            new Input(
+                                    name,
+                                    Objects.requireNonNullElse(function, ""),
+                                    hasChannel ? new StreamBinding(name, this, properties, context) : null));
                 }
             }
         }
@@ -77,27 +85,36 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
 
     @Override
     public Map<String, MessageChannel> channels() {
-        return containers().map(StreamBinding::name).collect(Collectors.toMap(name -> name, name -> context.getBean(name, MessageChannel.class)));
+        return containers()
+                .map(StreamBinding::name)
+                .collect(Collectors.toMap(name -> name, name -> context.getBean(name, MessageChannel.class)));
     }
 
     @Override
     public List<String> ofFunction(String bean) {
-        List<String> direct = calling(Stream.concat(Stream.of(bean), Stream.of(context.getAliases(bean))).toList());
-        boolean isRoutable = direct.isEmpty() && context.containsBean(bean)
+        List<String> direct = calling(Stream.concat(Stream.of(bean), Stream.of(context.getAliases(bean)))
+                .toList());
+        boolean isRoutable = direct.isEmpty()
+                && context.containsBean(bean)
                 && (context.isTypeMatch(bean, Consumer.class) || context.isTypeMatch(bean, Function.class));
         return isRoutable ? calling(List.of(RoutingFunction.FUNCTION_NAME)) : direct;
     }
 
     private List<String> calling(List<String> functions) {
-        return inputs.obtain().stream().filter(input -> functions.stream().anyMatch(input::calls)).map(Input::name).toList();
+        return inputs.obtain().stream()
+                .filter(input -> functions.stream().anyMatch(input::calls))
+                .map(Input::name)
+                .toList();
     }
 
     @Override
     public boolean isReactive(String binding) {
         return inputs.obtain().stream()
-                .filter(input -> input.name().equals(binding) && !input.function().isEmpty())
+                .filter(input ->
+                        input.name().equals(binding) && !input.function().isEmpty())
                 .<Object>map(input -> context.getBean(FunctionCatalog.class).lookup(input.function()))
-                .anyMatch(function -> function instanceof FunctionInvocationWrapper wrapper && wrapper.isInputTypePublisher());
+                .anyMatch(function ->
+                        function instanceof FunctionInvocationWrapper wrapper && wrapper.isInputTypePublisher());
     }
 
     void observeBinders() {
@@ -126,7 +143,9 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
     public void onApplicationEvent(ApplicationEvent event) {
         if (event.getSource() instanceof Binding<?> binding && binding.isInput()) {
             AbstractEndpoint endpoint = StreamBinders.takeCreated();
-            containers().filter(container -> container.isFollowed() && container.name().equals(binding.getBindingName()))
+            containers()
+                    .filter(container ->
+                            container.isFollowed() && container.name().equals(binding.getBindingName()))
                     .forEach(container -> container.bound(endpoint));
         } else if (event.getSource().equals(context)) {
             containers().forEach(StreamBinding::requireSupported);
@@ -135,9 +154,15 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
     }
 
     private void warnOfBindingsWithoutChannel() {
-        List<String> names = inputs.obtain().stream().filter(input -> input.container() == null).map(Input::name).toList();
-        if (!names.isEmpty() && context.getBean(NamedListeners.class).namedFor("").contains(ListenerNames.EVERY)) {
-            LOG.warn("lease.listeners is \"*\", but the bindings {} have no message channel and run on every instance. Call a polled consumer from a @LeaderOnly method", names);
+        List<String> names = inputs.obtain().stream()
+                .filter(input -> input.container() == null)
+                .map(Input::name)
+                .toList();
+        if (!names.isEmpty()
+                && context.getBean(NamedListeners.class).namedFor("").contains(ListenerNames.EVERY)) {
+            LOG.warn(
+                    "lease.listeners is \"*\", but the bindings {} have no message channel and run on every instance. Call a polled consumer from a @LeaderOnly method",
+                    names);
         }
     }
 

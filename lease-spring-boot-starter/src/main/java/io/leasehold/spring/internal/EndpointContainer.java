@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal;
 
 import java.util.List;
+
 /** A listener container whose endpoints can belong to other containers too, as an adapter belongs to its role. */
 public interface EndpointContainer {
     /**

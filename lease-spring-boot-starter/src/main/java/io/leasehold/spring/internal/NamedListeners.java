@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal;
 
 import java.util.List;
+
 /** The listeners that the configuration names. */
 public interface NamedListeners {
     /**

@@ -284,7 +284,9 @@ class LeaseAutoConfigurationTest {
             strings = {
                 "org.springframework.data.redis",
                 "org.springframework.integration",
-                "org.springframework.cloud", "com.google","org.springframework.pulsar",
+                "org.springframework.cloud",
+                "com.google",
+                "org.springframework.pulsar",
                 "io.awspring"
             })
     void itStartsWithout(String packageOfATechnology) {
