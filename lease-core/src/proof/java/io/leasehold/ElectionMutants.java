@@ -36,7 +36,7 @@ final class ElectionMutants {
                         Mutant.edit(
                                 "Holding.java",
                                 "renewal.unverified(failure);",
-                                "renewal.unverified(failure); lease.confirm(begun);"),
+                                "lease.confirm(begun); renewal.unverified(failure);"),
                         Mutant.A_LATE_RENEW_COUNTS),
                 Mutant.explored(
                         "THE_DEADLINE_NEVER_COMES",
