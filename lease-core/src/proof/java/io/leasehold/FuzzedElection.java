@@ -125,6 +125,10 @@ final class FuzzedElection {
     /** Garbles a file of the lease or the state, or its marker for a tick, so that it says nothing else than before. */
     void garbleContents() {
         restoreMarker();
+        // A leader has to read its own record once in a ttl, or it steps down.
+        if (holder.status().sinceConfirmed().compareTo(RENEW.multipliedBy(2)) >= 0) {
+            return;
+        }
         long epoch = holder.lease().epoch();
         if (!Files.isRegularFile(directory.file(epoch))) {
             return;
