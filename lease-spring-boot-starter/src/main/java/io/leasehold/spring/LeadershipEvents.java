@@ -6,6 +6,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.SimpleApplicationEventMulticaster;
@@ -45,6 +46,9 @@ final class LeadershipEvents {
             ErrorHandler onFailure) {
         PayloadApplicationEvent<Object> event = new PayloadApplicationEvent<>(context, payload);
         for (ApplicationContext owner = context; owner != null; owner = owner.getParent()) {
+            if (owner instanceof ConfigurableApplicationContext configurable && !configurable.isActive()) {
+                continue;
+            }
             try {
                 multicaster.apply(owner).multicastEvent(event);
             } catch (RuntimeException e) {
