@@ -24,10 +24,13 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
-      # Debian 12 has no Java 25; .ci/run installs everything else.
+      # Debian 12 has no Java 25 and no micromamba; .ci/run installs everything else.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: .ci/run
