@@ -226,6 +226,15 @@ public final class Lease {
                 && clock.elapsedNsSince(since) >= settings.drainTimeout().toNanos();
     }
 
+    LeaseClock clock() {
+        return clock;
+    }
+
+    /** Whether renewals have kept the term alive for a ttl since an earlier {@link #lastConfirmed()}. */
+    boolean wasRenewedForTtlSince(Moment confirmed) {
+        return lastConfirmed().since(confirmed) >= settings.ttl().toNanos();
+    }
+
     Moment lastConfirmed() {
         return now().confirmed;
     }

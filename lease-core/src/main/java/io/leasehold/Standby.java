@@ -128,6 +128,10 @@ final class Standby {
         if (found.epoch() == 0 && head.equals(StateHead.NONE)) {
             return StateVersion.NONE;
         }
+        if (!head.newest().equals(StateVersion.NONE) && states.transactionalDataSource() != null) {
+            // A database that has lost its last checkpoints has also lost the work that was committed with them.
+            return head.newest();
+        }
         if (head.newest().compareTo(named) < 0) {
             headFailure = "The state at " + states.location() + " was lost, or is an old one: it "
                     + (head.newest().equals(StateVersion.NONE) ? "is empty" : "ends with write " + head.newest())
@@ -345,14 +349,27 @@ final class Standby {
             return context.retryNs();
         }
         if (state.compareTo(context.memory().newestState()) < 0) {
+            logLostWrites(record);
+        }
+        opening.begin(new StateOpening.Claim(record, found, begun, predecessorSeenAtNs(found)), observation);
+        return opening.step();
+    }
+
+    private void logLostWrites(LeaseRecord claim) {
+        if (claim.state().equals(StateVersion.NONE)) {
             LOG.error(
                     "Lease {}: the lease at {} and its state were both lost. Epoch {} begins without checkpoints",
                     name,
                     context.store().location(),
-                    record.epoch());
+                    claim.epoch());
+        } else {
+            LOG.warn(
+                    "Lease {}: the database has lost its last writes. Epoch {} resumes at write {} of the state, not at {}",
+                    name,
+                    claim.epoch(),
+                    claim.state(),
+                    context.memory().newestState());
         }
-        opening.begin(new StateOpening.Claim(record, found, begun, predecessorSeenAtNs(found)), observation);
-        return opening.step();
     }
 
     private boolean write(LeaseSnapshot found, LeaseRecord record, Observed observation) throws LeaseStoreException {

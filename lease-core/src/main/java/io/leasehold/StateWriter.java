@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import io.leasehold.LeaseClock.Moment;
 import io.leasehold.LeaseCounts.CommitOutcome;
 import io.leasehold.LeaseObserver.Observed;
 import io.leasehold.LeaseObserver.Operation;
@@ -48,6 +49,7 @@ final class StateWriter {
     private long verificationsAsked;
     private long verificationsDone;
     private volatile @Nullable String commitFailure;
+    private volatile @Nullable Moment failingSince;
 
     StateWriter(
             Lease lease,
@@ -252,14 +254,26 @@ final class StateWriter {
             counters.committed(CommitOutcome.UNKNOWN, batch.size());
             commitFailure = describe(e);
             told(commitFailure);
+            stepDownIfStillFailing();
             throw e;
         }
         acknowledged(batch.size());
     }
 
+    /** A leader that can renew but not commit would repeat its work forever, and another instance may be able to commit. */
+    private void stepDownIfStillFailing() {
+        Moment since = failingSince;
+        if (since == null) {
+            failingSince = lease.lastConfirmed();
+        } else if (lease.wasRenewedForTtlSince(since)) {
+            lease.drain(SurrenderReason.STATE_UNAVAILABLE);
+        }
+    }
+
     void acknowledged(int commits) {
         counters.committed(CommitOutcome.ACKNOWLEDGED, commits);
         commitFailure = null;
+        failingSince = null;
         told(null);
     }
 

@@ -20,8 +20,8 @@ public enum SurrenderReason {
     COMMIT_UNKNOWN("the outcome of a transaction is not known"),
     /** A listener threw when the lease was acquired. */
     LISTENER_FAILED("a listener could not begin its work"),
-    /** The lease was claimed, but its state could not be opened; the term never began. */
-    STATE_UNAVAILABLE("the state could not be opened");
+    /** The state could not be opened, so that the term never began, or the leader could not write its checkpoints. */
+    STATE_UNAVAILABLE("the state could not be opened or written");
 
     private final String text;
 

@@ -4,23 +4,36 @@ import io.leasehold.LeaseCounts.CommitOutcome;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.StateVersion;
 import java.sql.Connection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The state of one term, as the application sees it: a commit is one of its own, or part of the transaction of its thread. */
 final class TermState implements LeaderState, Transactions.TermState {
+    private static final Logger LOG = LoggerFactory.getLogger(TermState.class);
+    /** The thread holds its connection while it retries, and some writes never succeed. */
+    private static final long RETRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private final Lease lease;
     private final StateSession session;
     private final StateWriter writer;
     private final Transactions transactions;
     private final LeaseCounters counters;
-    private volatile boolean unknown;
+    private final StateSizeLimit size;
+    /** Why the entries may be behind the committed work; null while they are not. */
+    private volatile @Nullable String staleBecause;
 
     /** A state that was opened. */
     TermState(
@@ -30,6 +43,7 @@ final class TermState implements LeaderState, Transactions.TermState {
         this.writer = writer;
         this.transactions = transactions;
         this.counters = counters;
+        this.size = new StateSizeLimit(lease.name(), session);
     }
 
     /** Writes and verifies. */
@@ -65,11 +79,27 @@ final class TermState implements LeaderState, Transactions.TermState {
     }
 
     @Override
+    public boolean isReachedBy(Connection connection) {
+        return session.isReachedBy(connection);
+    }
+
+    @Override
+    public void tag(Connection transaction) {
+        session.tag(transaction);
+    }
+
+    @Override
+    public void restore(Connection connection) {
+        session.restore(connection);
+    }
+
+    @Override
     public void commit(Map<String, String> entries, Set<String> removals) {
         StateChange change = new StateChange(entries, removals);
         requireKnown("commit");
         boolean nothing = change.entries().isEmpty() && change.removals().isEmpty();
         if (nothing || !transactions.join(this, change.entries(), change.removals())) {
+            size.check(change);
             writer.commit(change);
         }
     }
@@ -77,7 +107,48 @@ final class TermState implements LeaderState, Transactions.TermState {
     @Override
     public void commitAlone(Map<String, String> entries, Set<String> removals) {
         requireOutcomes("commit");
-        writer.commit(new StateChange(entries, removals));
+        StateChange change = new StateChange(entries, removals);
+        size.check(change);
+        writer.commit(change);
+    }
+
+    @Override
+    public void checkCommit(Map<String, String> entries, Set<String> removals) {
+        requireKnown("commit");
+        size.check(new StateChange(entries, removals));
+    }
+
+    @Override
+    public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
+        try {
+            commitWithRetries(new StateChange(entries, removals));
+        } catch (RuntimeException | Error e) {
+            staleBecause = "the checkpoint of a committed transaction was not written";
+            lease.drain(SurrenderReason.STATE_UNAVAILABLE);
+            throw e;
+        }
+    }
+
+    private void commitWithRetries(StateChange change) {
+        long begunNs = lease.clock().nanoTime();
+        for (boolean warned = false; ; warned = true) {
+            try {
+                requireOutcomes("commit");
+                writer.commit(change);
+                return;
+            } catch (StateStoreException e) {
+                if (lease.clock().nanoTime() - begunNs > RETRY_TIMEOUT_NS
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                if (!warned) {
+                    LOG.warn(
+                            "A transaction has committed, but its checkpoint can't be written yet; retrying. {}",
+                            e.getMessage());
+                }
+            }
+            LockSupport.parkNanos(RETRY_INTERVAL_NS);
+        }
     }
 
     @Override
@@ -92,6 +163,7 @@ final class TermState implements LeaderState, Transactions.TermState {
     public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
         requireKnown("commit");
         StateChange change = new StateChange(entries, removals);
+        size.check(change);
         boolean onlyFence = entries.isEmpty() && removals.isEmpty();
         StateSession.Joined joined;
         try {
@@ -123,7 +195,7 @@ final class TermState implements LeaderState, Transactions.TermState {
                 writer.acknowledged(1);
             }
         } catch (RuntimeException | Error e) {
-            unknown = true;
+            staleBecause = "the outcome of a transaction is not known";
             counters.committed(CommitOutcome.UNKNOWN, 1);
             lease.drain(SurrenderReason.COMMIT_UNKNOWN);
             throw e;
@@ -136,9 +208,8 @@ final class TermState implements LeaderState, Transactions.TermState {
     }
 
     private void requireOutcomes(String what) {
-        if (unknown) {
-            throw new NotHolderException(
-                    lease + ": cannot " + what + ", because the outcome of a transaction is not known; the term ends");
+        if (staleBecause != null) {
+            throw new NotHolderException(lease + ": cannot " + what + ", because " + staleBecause + "; the term ends");
         }
     }
 }

@@ -65,6 +65,20 @@ class LostWritesTest {
     }
 
     @Test
+    void aStandbyResumesAtAStateThatWentBackAfterTheLeaderHasDied() throws Exception {
+        ConditionalStateStore states = records.states();
+        StateRecord older = Objects.requireNonNull(StateWrites.read(states));
+        leader.lease().state().commit("orders", "17");
+        leader.pass(TTL);
+        standby.settle();
+        assertThat(StateWrites.write(states, StateWrites.read(states), older)).isTrue();
+
+        standby.pass(TTL.multipliedBy(2));
+
+        assertThat(standby.lease().state().get("orders")).contains("16");
+    }
+
+    @Test
     void aStateThatWasLostAloneIsWaitedFor() {
         assertThat(records.deleteState()).isTrue();
         standby.pass(TTL.multipliedBy(3));

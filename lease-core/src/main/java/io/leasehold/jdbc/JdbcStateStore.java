@@ -1,23 +1,22 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.DatabaseProduct;
 import io.leasehold.internal.Json;
 import io.leasehold.internal.Json.UnreadableException;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The state of a lease in one row of a table, fenced by epoch. Opening an epoch and every commit replace the row by one
@@ -25,23 +24,26 @@ import org.slf4j.LoggerFactory;
  * entries is atomic, and none of a lower epoch is acknowledged after a higher one was opened. A commit can also be part of a
  * transaction of the application: see {@link Database}.
  *
- * <p>The whole state is one text: its size is bounded by what the database takes in one statement, which is 16 MB on MariaDB
- * ({@code max_allowed_packet}). Safe for use by several threads.
+ * <p>The whole state is one text: it may have 16 MiB, and on MariaDB and MySQL at most half of
+ * {@code max_allowed_packet}. Safe for use by several threads.
  */
 public final class JdbcStateStore extends ConditionalStateStore {
     private static final String COLUMNS = "name, lease_id, holder, epoch, sequence, entries";
-    private static final Logger LOG = LoggerFactory.getLogger(JdbcStateStore.class);
+    private static final long SIZE_LIMIT = 16L * 1024 * 1024;
+    /** The part of a MySQL packet that is reserved for the rest of the statement. */
+    private static final long STATEMENT_BYTES = 16L * 1024;
 
     private final JdbcTransactions transactions;
     private final String name;
-    private final JdbcStores.Options options;
+
     private final String table;
     private final Sessions sessions;
+    private volatile long sizeLimit = SIZE_LIMIT;
 
     JdbcStateStore(DataSource dataSource, Sessions sessions, String name, JdbcStores.Options options) {
-        this.transactions = new JdbcTransactions(dataSource);
+        this.transactions = new JdbcTransactions(this, dataSource, sessions, name, options);
         this.name = name;
-        this.options = options;
+
         this.table = options.stateTable();
         this.sessions = sessions;
     }
@@ -75,11 +77,11 @@ public final class JdbcStateStore extends ConditionalStateStore {
         }
     }
 
-    private String select(String lock) {
+    String select(String lock) {
         return "select " + COLUMNS + " from " + table + " where name = ?" + lock;
     }
 
-    private Optional<StateRecord> read(PreparedStatement statement) throws SQLException {
+    Optional<StateRecord> read(PreparedStatement statement) throws SQLException {
         statement.setString(1, name);
         try (ResultSet result = statement.executeQuery()) {
             if (!result.next()) {
@@ -115,17 +117,33 @@ public final class JdbcStateStore extends ConditionalStateStore {
     @Override
     protected boolean write(@Nullable StateRecord expected, StateRecord next) {
         try {
-            if (expected == null) {
-                return sessions.call(session -> insert(session, next));
-            }
-            if (expected.sameTerm(next)) {
+            DatabaseProduct product = sessions.product();
+            if (expected != null && expected.sameTerm(next)) {
                 return sessions.call(session -> update(session, expected, next));
             }
-            return sessions.call(session ->
-                    TransactionLimit.asSuccessor(session, sessions, successor -> update(successor, expected, next)));
+            return sessions.call(session -> openTerm(session, product, expected, next));
         } catch (SQLException e) {
             throw failure("was not written, or may have been, with epoch " + next.epoch(), e);
         }
+    }
+
+    private boolean openTerm(Session session, DatabaseProduct product, @Nullable StateRecord expected, StateRecord next)
+            throws SQLException {
+        if (product.isMysqlFamily()) {
+            // Escaping can double the size of a text.
+            long packet = Long.parseLong(session.value("select @@max_allowed_packet"));
+            sizeLimit = Math.min(SIZE_LIMIT, (packet - STATEMENT_BYTES) / 2);
+        }
+        if (expected == null) {
+            return insert(session, next);
+        }
+        new TermTag(product, name, expected).abortTransactions(session);
+        return TransactionLimit.asSuccessor(session, sessions, successor -> update(successor, expected, next));
+    }
+
+    @Override
+    protected long sizeLimit() {
+        return sizeLimit;
     }
 
     private boolean insert(Session session, StateRecord next) throws SQLException {
@@ -144,26 +162,29 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private boolean update(Session session, StateRecord expected, StateRecord next) throws SQLException {
         boolean sameTerm = expected.sameTerm(next);
-        String turn = TransactionLimit.of(session.connection()).turn();
+        String turn = TransactionLimit.of(sessions.product()).turn();
         try (PreparedStatement statement = session.prepare(update(sameTerm) + turn)) {
             return update(statement, sameTerm, expected, next);
         }
     }
 
-    private String update(boolean sameTerm) {
+    String update(boolean sameTerm) throws SQLException {
+        // With a digest, the old entries take no room in MySQL's packet.
+        String entries = sessions.product().isMysqlFamily() ? "sha2(convert(entries using utf8mb4), 256)" : "entries";
         return "update " + table + " set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ?"
                 + " where name = ? and epoch = ? and holder = ? and sequence = ?"
-                + (sameTerm ? " and entries = ?" : "");
+                + (sameTerm ? " and " + entries + " = ?" : "");
     }
 
-    private boolean update(PreparedStatement statement, boolean sameTerm, StateRecord expected, StateRecord next)
+    boolean update(PreparedStatement statement, boolean sameTerm, StateRecord expected, StateRecord next)
             throws SQLException {
         bind(statement, next);
         statement.setLong(7, expected.epoch());
         statement.setString(8, expected.holder());
         statement.setLong(9, expected.sequence());
         if (sameTerm) {
-            statement.setString(10, text(expected.entries()));
+            statement.setString(
+                    10, sessions.product().isMysqlFamily() ? digest(expected.entries()) : text(expected.entries()));
         }
         return Session.write(statement);
     }
@@ -173,106 +194,6 @@ public final class JdbcStateStore extends ConditionalStateStore {
         return transactions;
     }
 
-    /** Statements on connections of the application, which are left as they were. */
-    private final class JdbcTransactions implements Database {
-        private final DataSource dataSource;
-
-        JdbcTransactions(DataSource dataSource) {
-            this.dataSource = dataSource;
-        }
-
-        @Override
-        public DataSource dataSource() {
-            return dataSource;
-        }
-
-        @Override
-        public boolean fence(Connection transaction, Duration limit, StateRecord term) {
-            return run(transaction, limit, (vendor, condition) -> {
-                String sql = "select epoch from " + table + " where name = ? and epoch = ? and holder = ?" + condition
-                        + vendor.sharedLock();
-                try (PreparedStatement statement = transaction.prepareStatement(sql)) {
-                    statement.setString(1, name);
-                    statement.setLong(2, term.epoch());
-                    statement.setString(3, term.holder());
-                    vendor.bind(statement, 4, limit);
-                    try (ResultSet result = statement.executeQuery()) {
-                        return result.next();
-                    }
-                }
-            });
-        }
-
-        @Override
-        public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
-            return run(transaction, limit, (vendor, condition) -> {
-                try (PreparedStatement statement =
-                        transaction.prepareStatement(update(true) + condition + vendor.turn())) {
-                    vendor.bind(statement, 11, limit);
-                    return update(statement, true, expected, next);
-                }
-            });
-        }
-
-        @Override
-        public @Nullable StateRecord lock(Connection transaction, Duration limit) {
-            return run(transaction, limit, (vendor, condition) -> {
-                        try (PreparedStatement statement =
-                                transaction.prepareStatement(select(condition + vendor.turn() + " for update"))) {
-                            vendor.bind(statement, 2, limit);
-                            return read(statement);
-                        }
-                    })
-                    .orElse(null);
-        }
-
-        private <T> T run(Connection transaction, Duration limit, TransactionLimit.Statement<T> statement) {
-            try {
-                return TransactionLimit.run(transaction, limit, statement);
-            } catch (SQLException e) {
-                throw failure("could not be locked or written by a transaction", e);
-            }
-        }
-
-        @Override
-        public <T extends @Nullable Object> T inTransaction(BiFunction<Connection, Duration, T> work) {
-            try {
-                return sessions.call(session -> committed(session.connection(), work));
-            } catch (SQLException e) {
-                throw failure("was not written, or may have been", e);
-            }
-        }
-
-        private <T extends @Nullable Object> T committed(Connection own, BiFunction<Connection, Duration, T> work)
-                throws SQLException {
-            own.setAutoCommit(false);
-            boolean committed = false;
-            try {
-                T result = work.apply(own, options.timeout());
-                own.clearWarnings();
-                own.commit();
-                committed = true;
-                Session.requireReplicated(own.getWarnings());
-                return result;
-            } finally {
-                if (!committed) {
-                    own.rollback();
-                }
-                own.setAutoCommit(true);
-                ended(own);
-            }
-        }
-
-        @Override
-        public void ended(Connection connection) {
-            try {
-                TransactionLimit.clear(connection);
-            } catch (SQLException e) {
-                LOG.debug("A connection could not be set back to what it was; it may be broken", e);
-            }
-        }
-    }
-
     private void bind(PreparedStatement statement, StateRecord next) throws SQLException {
         statement.setString(1, next.leaseId());
         statement.setString(2, next.holder());
@@ -280,6 +201,14 @@ public final class JdbcStateStore extends ConditionalStateStore {
         statement.setLong(4, next.sequence());
         statement.setString(5, text(next.entries()));
         statement.setString(6, name);
+    }
+
+    private static String digest(Map<String, String> entries) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Json.writeEntries(entries)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static String text(Map<String, String> entries) {
@@ -305,7 +234,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
      * Drivers quote the values that they could not store. Only failures of the connection, and those of which it is known
      * what to do, are told in their own words; the others by their code alone.
      */
-    private StateStoreException failure(String what, SQLException cause) {
+    StateStoreException failure(String what, SQLException cause) {
         String prefix = "The state at " + location() + " " + what + ": ";
         String advice = SqlFailure.of(cause).advice(table);
         if (advice == null && !SqlFailure.showsNoValue(cause)) {

@@ -39,7 +39,7 @@ final class Notices {
 
     /** Calls back for the notices that have come on a connection. Returns whether there can be any. */
     boolean look(Session session) throws SQLException {
-        if (watches.isEmpty() || !areIn(session.connection())) {
+        if (watches.isEmpty() || !session.usesPostgresDriver()) {
             return false;
         }
         if (session.listens()) {
@@ -53,12 +53,12 @@ final class Notices {
         return true;
     }
 
-    private static boolean areIn(Connection connection) throws SQLException {
-        try {
-            return connection.isWrapperFor(PGConnection.class);
-        } catch (NoClassDefFoundError e) {
-            return false;
+    /** Subscribes a connection that replaces a subscribed one. No notification was missed, so no watch is called. */
+    boolean continueOn(Session session) throws SQLException {
+        if (heard) {
+            session.listen(CHANNEL);
         }
+        return heard;
     }
 
     /** Reads for a millisecond, because an encrypted socket does not tell what has arrived. */

@@ -11,6 +11,7 @@ import java.sql.Statement;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 import org.slf4j.Logger;
@@ -33,6 +34,7 @@ final class Session implements AutoCloseable {
     private final Deque<Step> undo = new ArrayDeque<>();
 
     private boolean listens;
+    private volatile boolean aborted;
 
     /** May take a round trip to the database. If it fails, the connection was given back. */
     Session(Connection connection, JdbcStores.Options options) throws SQLException {
@@ -95,6 +97,14 @@ final class Session implements AutoCloseable {
         return String.valueOf(connection.getMetaData().getDatabaseProductName());
     }
 
+    boolean usesPostgresDriver() throws SQLException {
+        try {
+            return connection.isWrapperFor(PGConnection.class);
+        } catch (NoClassDefFoundError e) {
+            return false;
+        }
+    }
+
     /** Subscribes to a channel of PostgreSQL until this session is closed. */
     void listen(String channel) throws SQLException {
         undo.push(() -> execute("unlisten " + channel));
@@ -109,6 +119,14 @@ final class Session implements AutoCloseable {
     boolean execute(String sql) throws SQLException {
         try (PreparedStatement statement = prepare(sql)) {
             return statement.execute();
+        }
+    }
+
+    /** The first column of a query's first row; empty if there is none. */
+    String value(String sql) throws SQLException {
+        try (PreparedStatement statement = prepare(sql);
+                ResultSet result = statement.executeQuery()) {
+            return result.next() ? String.valueOf(result.getString(1)) : "";
         }
     }
 
@@ -160,6 +178,7 @@ final class Session implements AutoCloseable {
 
     /** Ends the connection under whoever waits for an answer on it. */
     void abort() {
+        aborted = true;
         try {
             connection.abort(Runnable::run);
         } catch (SQLException | RuntimeException e) {
@@ -171,6 +190,10 @@ final class Session implements AutoCloseable {
     @Override
     public void close() {
         try {
+            if (aborted) {
+                // A pool discards a connection only after it has seen a statement fail on it.
+                execute("select 1");
+            }
             while (!undo.isEmpty() && !connection.isClosed()) {
                 undo.pop().run();
             }

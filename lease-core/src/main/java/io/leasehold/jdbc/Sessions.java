@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.DatabaseProduct;
 import io.leasehold.internal.Workers;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientException;
@@ -10,7 +11,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.sql.DataSource;
@@ -22,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Runs the statements of all leases and states of one {@link JdbcStores}. The calls stand in line, and a thread with a
  * connection runs one after another. Where a call waits too long, because another one hangs or waits for a lock, a further
  * connection helps. One is kept as long as a lease is open: a pool that the application has used up does not keep leases from
- * being renewed. Safe for use by several threads.
+ * being renewed. That connection is exchanged regularly, so that the pool can retire it. Safe for use by several threads.
  */
 final class Sessions {
     private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
@@ -39,6 +42,11 @@ final class Sessions {
     /** A call that nobody has begun after this time asks for a further connection, again and again. */
     private static final int PATIENCE_MS = 250;
 
+    /** Enough to discard the stale connections of a usual pool, and too few to flood a database that stays read-only. */
+    private static final int RECONNECTS_PER_PERIOD = 32;
+
+    private static final int SHORTEST_PERIOD_MS = 1000;
+
     private final DataSource dataSource;
     private final JdbcStores.Options options;
     private final Notices notices;
@@ -49,9 +57,24 @@ final class Sessions {
     private final Set<Worker> connected = ConcurrentHashMap.newKeySet();
 
     private final Set<String> checked = ConcurrentHashMap.newKeySet();
+    private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
+    private final Executor afterPeriod;
+    private volatile @Nullable DatabaseProduct product;
+    private volatile boolean warned;
     private int leases;
 
     Sessions(DataSource dataSource, JdbcStores.Options options, Notices notices) {
+        this(
+                dataSource,
+                options,
+                notices,
+                CompletableFuture.delayedExecutor(
+                        Math.max(SHORTEST_PERIOD_MS, 2 * options.timeoutMs()), TimeUnit.MILLISECONDS, Runnable::run));
+    }
+
+    /** @param afterPeriod runs a task after the time for which a connection is kept */
+    Sessions(DataSource dataSource, JdbcStores.Options options, Notices notices, Executor afterPeriod) {
+        this.afterPeriod = afterPeriod;
         this.dataSource = dataSource;
         this.options = options;
         this.notices = notices;
@@ -62,10 +85,27 @@ final class Sessions {
         T run(Session session) throws SQLException;
     }
 
+    /** Asks the server the first time, so the first call must not come from a {@link Work}. */
+    DatabaseProduct product() throws SQLException {
+        DatabaseProduct known = product;
+        if (known == null) {
+            known = call(session -> DatabaseProduct.of(session.connection()));
+            product = known;
+        }
+        return known;
+    }
+
     /** Looks once whether a table has these columns and can be used, and whether the server keeps what it acknowledges. */
     void check(String table, String columns) throws SQLException {
         if (!checked.contains(table)) {
-            boolean unused = call(session -> TableCheck.run(session, table, columns, checked.isEmpty()));
+            DatabaseProduct server = product();
+            boolean unused = call(session -> {
+                if (!warned) {
+                    ServerWarnings.log(session, server);
+                    warned = true;
+                }
+                return TableCheck.run(session, table, columns);
+            });
             checked.add(table);
         }
     }
@@ -101,7 +141,11 @@ final class Sessions {
             try {
                 return callOnce(work);
             } catch (SQLException e) {
-                if (attempt == ATTEMPTS || SqlFailure.of(e) != SqlFailure.CONFLICT) {
+                SqlFailure kind = SqlFailure.of(e);
+                if (kind == SqlFailure.READ_ONLY && attempt <= RECONNECTS_PER_PERIOD && reconnects.tryAcquire()) {
+                    // Nothing was written, and the next connection may lead to the new primary.
+                    afterPeriod.execute(reconnects::release);
+                } else if (attempt >= ATTEMPTS || kind != SqlFailure.CONFLICT) {
                     throw e;
                 }
             }
@@ -129,7 +173,7 @@ final class Sessions {
             }
             throw e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e.getCause());
         } finally {
-            if (!call.answer.isDone()) {
+            if (!call.answer().isDone()) {
                 line.remove(call);
                 // A driver may take its time to end a connection.
                 Workers.SHARED.execute(call::giveUp);
@@ -146,20 +190,24 @@ final class Sessions {
         int leftMs = 2 * options.timeoutMs();
         for (; leftMs > PATIENCE_MS; leftMs -= PATIENCE_MS) {
             try {
-                return call.answer.get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+                return call.answer().get(PATIENCE_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
                 if (line.contains(call)) {
                     addWorker(MOST_CONNECTIONS);
                 }
             }
         }
-        return call.answer.get(leftMs, TimeUnit.MILLISECONDS);
+        return call.answer().get(leftMs, TimeUnit.MILLISECONDS);
     }
 
     /** Begins one more thread with a connection, unless there are so many. */
-    private synchronized void addWorker(int most) {
+    private void addWorker(int most) {
+        addWorker(most, null);
+    }
+
+    private synchronized void addWorker(int most, @Nullable Worker replaced) {
         if (workers.size() < most) {
-            Worker worker = new Worker();
+            Worker worker = new Worker(replaced);
             connected.add(worker);
             try {
                 Workers.SHARED.execute(worker);
@@ -175,14 +223,14 @@ final class Sessions {
     private synchronized void refuse(Worker worker, Throwable failure) {
         workers.remove(worker);
         while (workers.stream().noneMatch(other -> other.isConnected) && !line.isEmpty()) {
-            line.remove().answer.completeExceptionally(failure);
+            line.remove().answer().completeExceptionally(failure);
         }
     }
 
     /** Whether a worker goes on: for the calls in the line, or as the one that rests until the next call. */
     private synchronized boolean staysOn(Worker worker, boolean sound) {
-        boolean oneRests = workers.stream().anyMatch(other -> other != worker && other.rests);
-        worker.rests = sound && (!line.isEmpty() || (leases > 0 && !oneRests));
+        boolean oneRests = workers.stream().anyMatch(other -> other != worker && other.rests && !other.isReplaced);
+        worker.rests = sound && !worker.isReplaced && (!line.isEmpty() || (leases > 0 && !oneRests));
         if (!worker.rests) {
             workers.remove(worker);
             if (!line.isEmpty()) {
@@ -190,6 +238,13 @@ final class Sessions {
             }
         }
         return worker.rests;
+    }
+
+    /** The worker keeps its connection until the next one is ready, because the pool may have none left. */
+    private synchronized void exchange(Worker worker) {
+        if (workers.stream().allMatch(other -> other.isConnected)) {
+            addWorker(MOST_CONNECTIONS, worker);
+        }
     }
 
     /**
@@ -206,7 +261,16 @@ final class Sessions {
         private int calls;
         private volatile boolean isConnected;
         private volatile boolean rests;
+        private volatile boolean exchangeDue;
+        private volatile boolean isReplaced;
+        private boolean exchangeScheduled;
+        private boolean awaitsReplacement;
+        private @Nullable Worker predecessor;
         private final CompletableFuture<Void> gone = new CompletableFuture<>();
+
+        Worker(@Nullable Worker predecessor) {
+            this.predecessor = predecessor;
+        }
 
         @Override
         public void run() {
@@ -229,6 +293,11 @@ final class Sessions {
 
         /** A connection that is not kept is given back before its last caller goes on. */
         private boolean runNext(Session session) {
+            if (predecessor != null) {
+                sound = new Call<>(notices::continueOn).run(session);
+                predecessor.isReplaced = sound;
+                predecessor = null;
+            }
             boolean goesOn = staysOn(this, sound);
             if (!goesOn) {
                 // Not even if the rest fails: it may be set back already.
@@ -236,13 +305,28 @@ final class Sessions {
                 session.close();
                 leave();
             }
-            last.outcome.run();
+            last.complete();
             if (goesOn) {
                 sound = false;
-                last = next(session.listens() ? LISTENS_EVERY_MS : LOOKS_EVERY_MS);
+                exchangeIfDue();
+                last = next(session.listens() || awaitsReplacement ? LISTENS_EVERY_MS : LOOKS_EVERY_MS);
                 sound = last.run(session);
             }
             return goesOn;
+        }
+
+        private void exchangeIfDue() {
+            if (exchangeDue) {
+                exchangeDue = false;
+                exchangeScheduled = false;
+                awaitsReplacement = true;
+                exchange(this);
+            }
+            // A connection that is borrowed for a single call needs no timer.
+            if (!exchangeScheduled && calls > 0) {
+                afterPeriod.execute(() -> exchangeDue = true);
+                exchangeScheduled = true;
+            }
         }
 
         /** The next call in the line. If there is none for a while, or many without a pause, it is a look for notices. */
@@ -256,53 +340,6 @@ final class Sessions {
             }
             rests = false;
             return next == null ? new Call<>(notices::look) : next;
-        }
-    }
-
-    /** One statement, and its answer to whoever waits for it. */
-    private static final class Call<T extends @Nullable Object> {
-        private final Work<T> work;
-        private final CompletableFuture<T> answer = new CompletableFuture<>();
-        private Runnable outcome = () -> {};
-        private @Nullable Session used;
-        private boolean givenUp;
-
-        Call(Work<T> work) {
-            this.work = work;
-        }
-
-        /** Returns whether the connection can be used again. */
-        boolean run(Session session) {
-            if (!use(session)) {
-                return true;
-            }
-            boolean sound = false;
-            try {
-                T result = work.run(session);
-                outcome = () -> answer.complete(result);
-                sound = true;
-            } catch (Throwable e) {
-                outcome = () -> answer.completeExceptionally(e);
-                if (e instanceof SQLException failure && SqlFailure.of(failure) == SqlFailure.READ_ONLY) {
-                    // It may lead to a primary that was replaced, and the pool would hand it out again.
-                    session.abort();
-                }
-            }
-            return use(null) && sound;
-        }
-
-        /** Returns whether anybody waits for the answer. */
-        private synchronized boolean use(@Nullable Session session) {
-            used = session;
-            return !givenUp;
-        }
-
-        /** Holds up the end of the call, so that a connection which runs another one is not aborted. */
-        synchronized void giveUp() {
-            givenUp = true;
-            if (used != null) {
-                used.abort();
-            }
         }
     }
 }

@@ -19,7 +19,14 @@ enum SqlFailure {
     OTHER_COLUMNS,
     DENIED,
     READ_ONLY,
+    /** A prepared statement is missing or exists twice, because a pooler has switched the server connection. */
+    POOLER,
     OTHER;
+
+    static final String POOLER_ADVICE = "With PgBouncer in transaction mode, add prepareThreshold=0 to the JDBC URL,"
+            + " or set max_prepared_statements in PgBouncer 1.21 or later.";
+
+    private static final Set<String> POOLER_STATES = Set.of("42P05", "26000");
 
     private static final Set<String> DUPLICATE_STATES = Set.of("23505");
     private static final Set<Integer> MYSQL_DUPLICATE = Set.of(1062, 1586);
@@ -47,8 +54,14 @@ enum SqlFailure {
         if (CONFLICT_STATES.contains(state)) {
             return CONFLICT;
         }
-        if (READ_ONLY_STATES.contains(state) || (mysql && MYSQL_READ_ONLY.contains(code))) {
+        // Connector/J refuses a write in a read-only session by itself, with a generic state.
+        boolean readOnlySession =
+                state.equals("S1009") && String.valueOf(failure.getMessage()).contains("read-only");
+        if (readOnlySession || READ_ONLY_STATES.contains(state) || (mysql && MYSQL_READ_ONLY.contains(code))) {
             return READ_ONLY;
+        }
+        if (POOLER_STATES.contains(state)) {
+            return POOLER;
         }
         if (NO_TABLE_STATES.contains(state)) {
             return NO_TABLE;
@@ -99,6 +112,7 @@ enum SqlFailure {
             case READ_ONLY ->
                 "The database takes no writes at present: it is a replica, or was set to read-only. That says nothing"
                         + " about who holds the lease. Connect to the primary, or wait until it takes writes again.";
+            case POOLER -> "The server and the driver disagree about a prepared statement. " + POOLER_ADVICE;
             case DUPLICATE, CONFLICT, OTHER -> null;
         };
     }

@@ -1,9 +1,9 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.DatabaseProduct;
 import io.leasehold.internal.Workers;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a process that is frozen or cut off from holding a lock for ever: the database ends a transaction in which nothing
- * happens. PostgreSQL and MariaDB can. On H2, the successor ends it. MySQL holds the lock until the connection ends.
+ * happens. PostgreSQL, MariaDB and MySQL can. On H2, the successor ends it.
  */
 enum TransactionLimit {
     /**
@@ -48,10 +48,6 @@ enum TransactionLimit {
         T run(TransactionLimit vendor, String condition) throws SQLException;
     }
 
-    /** Together they cover all transactions, and come before MariaDB's idle_transaction_timeout. */
-    private static final List<String> IDLE =
-            List.of("idle_write_transaction_timeout", "idle_readonly_transaction_timeout");
-
     private final String condition;
     private final String sharedLock;
     private final String turn;
@@ -65,20 +61,15 @@ enum TransactionLimit {
     /**
      * Runs a statement that takes a lock. {@link #clear} has to follow when the transaction has ended.
      */
-    static <T> T run(Connection transaction, Duration limit, Statement<T> statement) throws SQLException {
-        TransactionLimit vendor = of(transaction);
-        if (vendor == MARIADB) {
-            long seconds = Math.max(1, limit.toSeconds());
-            setIdle(transaction, name -> kept(name) + " = " + before(name) + ", " + name + " = " + seconds);
-        }
-        return statement.run(vendor, vendor.condition);
+    <T> T run(Connection transaction, Duration limit, Statement<T> statement) throws SQLException {
+        long seconds = Math.max(1, limit.toSeconds());
+        setIdle(transaction, name -> kept(name) + " = " + before(name) + ", " + name + " = " + seconds);
+        return statement.run(this, condition);
     }
 
     /** Sets back what would outlive the transaction. */
-    static void clear(Connection connection) throws SQLException {
-        if (of(connection) == MARIADB) {
-            setIdle(connection, name -> name + " = " + before(name) + ", " + kept(name) + " = null");
-        }
+    void clear(Connection connection) throws SQLException {
+        setIdle(connection, name -> name + " = " + before(name) + ", " + kept(name) + " = null");
     }
 
     /**
@@ -90,7 +81,8 @@ enum TransactionLimit {
         if (waits.get()) {
             String sql = "select abort_session(blocker.session_id) from information_schema.sessions successor"
                     + " join information_schema.sessions blocker on blocker.session_id = successor.blocker_id"
-                    + " where blocker.session_state = 'SLEEP' and successor.session_id = " + id(successor);
+                    + " where blocker.session_state = 'SLEEP' and successor.session_id = "
+                    + successor.value("select session_id()");
             CompletableFuture.delayedExecutor(PATIENCE_MS, TimeUnit.MILLISECONDS, Workers.SHARED)
                     .execute(() -> {
                         try {
@@ -109,14 +101,6 @@ enum TransactionLimit {
         }
     }
 
-    private static int id(Session session) throws SQLException {
-        try (PreparedStatement statement = session.prepare("select session_id()");
-                ResultSet result = statement.executeQuery()) {
-            result.next();
-            return result.getInt(1);
-        }
-    }
-
     /** What a select ends with that lets others have such a lock, too. */
     String sharedLock() {
         return sharedLock;
@@ -130,8 +114,16 @@ enum TransactionLimit {
     /** Sets the parameter of the condition, if it has one. */
     void bind(PreparedStatement statement, int parameter, Duration limit) throws SQLException {}
 
-    private static void setIdle(Connection connection, UnaryOperator<String> change) throws SQLException {
-        execute(connection, "set " + IDLE.stream().map(change).collect(Collectors.joining(", ")));
+    private void setIdle(Connection connection, UnaryOperator<String> change) throws SQLException {
+        List<String> variables = switch (this) {
+            // Together they cover all transactions, and take precedence over idle_transaction_timeout.
+            case MARIADB -> List.of("idle_write_transaction_timeout", "idle_readonly_transaction_timeout");
+            case MYSQL -> List.of("wait_timeout");
+            case POSTGRESQL, OTHER -> List.of();
+        };
+        if (!variables.isEmpty() && !connection.isClosed()) {
+            execute(connection, "set " + variables.stream().map(change).collect(Collectors.joining(", ")));
+        }
     }
 
     /** What a variable was before the first lock of the transaction. One that is not set is a text. */
@@ -149,12 +141,12 @@ enum TransactionLimit {
         }
     }
 
-    static TransactionLimit of(Connection connection) throws SQLException {
-        return switch (String.valueOf(connection.getMetaData().getDatabaseProductName())) {
-            case "PostgreSQL" -> POSTGRESQL;
-            case "MariaDB" -> MARIADB;
-            case "MySQL" -> MYSQL;
-            default -> OTHER;
+    static TransactionLimit of(DatabaseProduct product) {
+        return switch (product) {
+            case POSTGRESQL -> POSTGRESQL;
+            case MARIADB -> MARIADB;
+            case MYSQL -> MYSQL;
+            case H2, OTHER -> OTHER;
         };
     }
 }

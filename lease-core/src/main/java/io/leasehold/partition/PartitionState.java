@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,21 @@ final class PartitionState implements LeaderState, Transactions.TermState {
     }
 
     @Override
+    public boolean isReachedBy(Connection connection) {
+        return seat.isReachedBy(connection);
+    }
+
+    @Override
+    public void tag(Connection transaction) {
+        seat.tag(transaction);
+    }
+
+    @Override
+    public void restore(Connection connection) {
+        seat.restore(connection);
+    }
+
+    @Override
     public Map<String, String> acknowledged() {
         Map<String, String> own = new HashMap<>();
         seat.acknowledged().forEach((key, value) -> {
@@ -84,11 +100,27 @@ final class PartitionState implements LeaderState, Transactions.TermState {
     }
 
     @Override
+    public void checkCommit(Map<String, String> entries, Set<String> removals) {
+        partition.requireHeld();
+        seat.checkCommit(prefixed(entries), prefixed(removals));
+    }
+
+    @Override
     public void commitAlone(Map<String, String> entries, Set<String> removals) {
+        commitWith(seat::commitAlone, entries, removals);
+    }
+
+    @Override
+    public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
+        commitWith(seat::commitAfterTransaction, entries, removals);
+    }
+
+    private void commitWith(
+            BiConsumer<Map<String, String>, Set<String>> commit, Map<String, String> entries, Set<String> removals) {
         enter();
         try {
             boolean unused = partition.term().unsettled().repeat(prefixed(entries), all -> {
-                seat.commitAlone(all, prefixed(removals));
+                commit.accept(all, prefixed(removals));
                 return true;
             });
         } finally {

@@ -192,8 +192,34 @@ final class ConditionalSession implements StateSession {
 
     @Override
     public @Nullable DataSource database() {
+        return store.transactionalDataSource();
+    }
+
+    @Override
+    public long sizeLimit() {
+        return store.sizeLimit();
+    }
+
+    @Override
+    public boolean isReachedBy(Connection connection) {
+        return store.isReachedBy(connection);
+    }
+
+    @Override
+    public void tag(Connection transaction) {
         ConditionalStateStore.Database database = store.database();
-        return database == null ? null : database.dataSource();
+        if (database != null) {
+            database.tag(transaction, opened);
+        }
+    }
+
+    @Override
+    public void restore(Connection connection) {
+        ConditionalStateStore.Database database = store.database();
+        if (database != null) {
+            database.ended(connection);
+            database.untag(connection, opened);
+        }
     }
 
     @Override
@@ -209,11 +235,11 @@ final class ConditionalSession implements StateSession {
                 throw refused(store.read());
             }
         } catch (RuntimeException | Error e) {
-            database.ended(transaction);
+            restore(transaction);
             throw e;
         }
         return committed -> {
-            database.ended(transaction);
+            restore(transaction);
             boolean isThere = committed || (next != null && isIn(database.inTransaction(database::lock), next));
             if (isThere && next != null) {
                 committed(next);

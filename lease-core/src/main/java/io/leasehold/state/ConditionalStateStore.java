@@ -109,6 +109,27 @@ public abstract class ConditionalStateStore implements StateStore {
         return null;
     }
 
+    @Override
+    public @Nullable DataSource transactionalDataSource() {
+        Database database = database();
+        return database == null ? null : database.dataSource();
+    }
+
+    @Override
+    public boolean isReachedBy(Connection connection) {
+        Database database = database();
+        return database != null && database.isReachedBy(connection);
+    }
+
+    /**
+     * The size above which the state may not grow.
+     *
+     * @return the number of bytes of all entries, as a JSON object in UTF-8
+     */
+    protected long sizeLimit() {
+        return Long.MAX_VALUE;
+    }
+
     /** A database whose transactions can include a write of the state. Every method may throw a {@link StateStoreException}. */
     public interface Database {
 
@@ -118,6 +139,34 @@ public abstract class ConditionalStateStore implements StateStore {
          * @return the data source
          */
         DataSource dataSource();
+
+        /**
+         * Whether a transaction on a connection of another data source can include the state. May send a statement.
+         *
+         * @param connection the connection
+         * @return true if it leads to the same table, and may change it
+         * @throws StateStoreException if that is unknown
+         */
+        default boolean isReachedBy(Connection connection) {
+            return false;
+        }
+
+        /**
+         * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
+         *
+         * @param transaction the transaction's connection
+         * @param term what the term wrote when it began
+         * @throws StateStoreException if the transaction could not be tagged
+         */
+        default void tag(Connection transaction, StateRecord term) {}
+
+        /**
+         * Removes a term's tag from a connection, if it has one.
+         *
+         * @param connection the connection, which may be broken
+         * @param term what the term wrote when it began
+         */
+        default void untag(Connection connection, StateRecord term) {}
 
         /**
          * Lets a successor wait for the end of a transaction, as long as a term is the newest. Several transactions can do so at

@@ -62,6 +62,41 @@ public interface StateSession {
     }
 
     /**
+     * The size above which the state may not grow.
+     *
+     * @return the number of bytes of all entries, as a JSON object in UTF-8
+     */
+    default long sizeLimit() {
+        return Long.MAX_VALUE;
+    }
+
+    /**
+     * Whether a transaction on a connection of another data source can include the state. May send a statement.
+     *
+     * @param connection the connection
+     * @return true if it leads to the same table, and may change it
+     * @throws StateStoreException if that is unknown
+     */
+    default boolean isReachedBy(Connection connection) {
+        return false;
+    }
+
+    /**
+     * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
+     *
+     * @param transaction the transaction's connection
+     * @throws StateStoreException if the transaction could not be tagged
+     */
+    default void tag(Connection transaction) {}
+
+    /**
+     * Removes the tag and the timeouts from a connection, which may be broken. The end of a joined transaction does this, too.
+     *
+     * @param connection the transaction's connection
+     */
+    default void restore(Connection connection) {}
+
+    /**
      * Locks the state until a transaction of the application ends, and changes it as a part of that transaction. Called just
      * before the transaction commits, because a successor waits for the lock.
      *

@@ -1,6 +1,9 @@
 package io.leasehold.state;
 
+import java.sql.Connection;
 import java.util.Map;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A place that holds the state of one lease, fenced by epoch. Safe for use by several threads and processes.
@@ -49,6 +52,27 @@ public interface StateStore {
      * @throws StateStoreException when the state cannot be read or understood
      */
     Map<String, String> snapshot();
+
+    /**
+     * The database whose transactions can include the state. If it loses its last transactions, the state goes back together
+     * with their work, so a new leader accepts the older state.
+     *
+     * @return the source of its connections; null if the state is in none
+     */
+    default @Nullable DataSource transactionalDataSource() {
+        return null;
+    }
+
+    /**
+     * Whether a transaction on a connection of another data source can include the state. May send a statement.
+     *
+     * @param connection the connection
+     * @return true if it leads to the same table, and may change it
+     * @throws StateStoreException if that is unknown
+     */
+    default boolean isReachedBy(Connection connection) {
+        return false;
+    }
 
     /**
      * Warms up the store without changing its data. Does nothing by default.

@@ -68,6 +68,32 @@ public interface Transactions {
         DataSource database();
 
         /**
+         * Whether a transaction on a connection of another data source can include the state. May send a statement.
+         *
+         * @param connection the connection
+         * @return true if it leads to the same table, and may change it
+         * @throws StateStoreException if that is unknown
+         */
+        default boolean isReachedBy(Connection connection) {
+            return false;
+        }
+
+        /**
+         * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
+         *
+         * @param transaction the transaction's connection
+         * @throws StateStoreException if the transaction could not be tagged
+         */
+        default void tag(Connection transaction) {}
+
+        /**
+         * Removes the tag and the timeouts from a connection, which may be broken. The end of a joined transaction does this, too.
+         *
+         * @param connection the transaction's connection
+         */
+        default void restore(Connection connection) {}
+
+        /**
          * The entries without any that a transaction under way has changed.
          *
          * @return an unmodifiable map
@@ -94,6 +120,28 @@ public interface Transactions {
          * @param removals the keys to remove
          */
         void commitAlone(Map<String, String> entries, Set<String> removals);
+
+        /**
+         * Checks, without I/O, that a commit would be accepted now. To be called just before a transaction commits that can't
+         * include the state. This is no fence: the process may freeze after the check.
+         *
+         * @param entries what to set
+         * @param removals the keys to remove
+         * @throws io.leasehold.NotHolderException if the term is over; the transaction has to be rolled back
+         * @throws StateStoreException if the state would be too large; likewise
+         */
+        default void checkCommit(Map<String, String> entries, Set<String> removals) {}
+
+        /**
+         * Commits the checkpoint of a transaction that has committed without it. Retries for 30 seconds, and then ends the
+         * term, because further work would start at the old checkpoint.
+         *
+         * @param entries what to set
+         * @param removals the keys to remove
+         */
+        default void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
+            commitAlone(entries, removals);
+        }
     }
 
     /** Waits for the end of a transaction. */

@@ -89,7 +89,7 @@ class DatabaseFailuresTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8"})
     void aDatabaseThatTakesNoWritesIsToldApartFromALeaseThatAnotherHolds(TestDatabase database) throws Exception {
         String readOnly = database == TestDatabase.POSTGRESQL
                 ? "set default_transaction_read_only = on"
@@ -131,7 +131,7 @@ class DatabaseFailuresTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB", "H2_MEMORY"})
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "H2_MEMORY"})
     void aTableThatIsCreatedLateIsNamedUntilThenAndUsedFromThen(TestDatabase database) throws Exception {
         try (LeaseStore store = new JdbcStores(database.pool(), ownTables).lease(name)) {
             StateStore states = new JdbcStores(database.pool(), ownTables).state(name);
@@ -158,7 +158,7 @@ class DatabaseFailuresTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8"})
     void aPermissionThatIsMissingIsNamed(TestDatabase database) throws Exception {
         String user = "u" + suffix.substring(0, 12);
         boolean postgres = database == TestDatabase.POSTGRESQL;
@@ -240,7 +240,7 @@ class DatabaseFailuresTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB", "H2_MEMORY"})
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "H2_MEMORY"})
     void namesThatDifferInCaseAccentsOrBlanksAreDifferentLeases(TestDatabase database) throws Exception {
         for (String other : List.of(name + "a", name + "A", name + "\u00e1", name + "a\u0301", name + "a ")) {
             try (LeaseStore store = new JdbcStores(database.pool(), TestDatabase.PATIENT).lease(other)) {
@@ -269,10 +269,12 @@ class DatabaseFailuresTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB", "H2_MEMORY"})
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "H2_MEMORY"})
     void noTimeZoneChangesWhatIsReadOrWritten(TestDatabase database) throws Exception {
         TimeZone before = TimeZone.getDefault();
-        String zone = database == TestDatabase.MARIADB ? "set time_zone = '-09:00'" : "set time zone '-9'";
+        String zone = database == TestDatabase.MARIADB || database == TestDatabase.MYSQL_8
+                ? "set time_zone = '-09:00'"
+                : "set time zone '-9'";
         try (HikariDataSource pool = database.newPool(config -> config.setConnectionInitSql(zone));
                 LeaseStore here = new JdbcStores(pool, TestDatabase.PATIENT).lease(name);
                 LeaseStore there = open(database)) {
@@ -305,7 +307,7 @@ class DatabaseFailuresTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB", "H2_MEMORY"})
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "H2_MEMORY"})
     void aStateThatDoesNotFitIsToldWithoutItsEntries(TestDatabase database) throws Exception {
         for (String table : database.statements(ownTables.leaseTable(), ownTables.stateTable())) {
             database.execute(table.replaceAll("entries [a-z ]+ not null", "entries varchar(20) not null"));

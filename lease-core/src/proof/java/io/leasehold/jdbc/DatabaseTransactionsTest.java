@@ -18,7 +18,6 @@ import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -69,20 +68,13 @@ class DatabaseTransactionsTest {
         });
     }
 
-    private static Connection begin(TestDatabase database) throws SQLException {
-        assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
-        Connection connection = DriverManager.getConnection(database.url(), database.user(), "");
-        connection.setAutoCommit(false);
-        return connection;
-    }
-
     @ParameterizedTest
     @EnumSource
     void whatATransactionWroteCountsFromItsCommitOn(TestDatabase database) throws Exception {
         StateStore states = states(database);
         StateSession session = states.open(1, "a", "lease");
         session.write(Map.of("orders", "1"));
-        try (Connection transaction = begin(database)) {
+        try (Connection transaction = database.begin()) {
             StateSession.Joined joined = session.join(transaction, LIMIT, before -> Map.of("orders", before + "2"));
             assertThat(session.entries()).isEqualTo(Map.of("orders", "1"));
             transaction.commit();
@@ -101,7 +93,7 @@ class DatabaseTransactionsTest {
         StateSession session = states.open(1, "a", "lease");
         for (boolean committed : new boolean[] {true, false, true}) {
             Map<String, String> before = session.entries();
-            try (Connection transaction = begin(database)) {
+            try (Connection transaction = database.begin()) {
                 StateSession.Joined joined =
                         session.join(transaction, LIMIT, entries -> Map.of("orders", entries.size() + "" + committed));
                 if (committed) {
@@ -125,7 +117,7 @@ class DatabaseTransactionsTest {
         StateStore states = states(database);
         StateSession session = states.open(1, "a", "lease");
         for (boolean onlyFenced : new boolean[] {true, false}) {
-            try (Connection transaction = begin(database)) {
+            try (Connection transaction = database.begin()) {
                 StateSession.Joined joined =
                         session.join(transaction, LIMIT, onlyFenced ? null : before -> Map.of("orders", "1"));
                 Thread successor = new Thread(() -> {
@@ -146,14 +138,14 @@ class DatabaseTransactionsTest {
         }
         assertThat(states.head().epoch()).isEqualTo(2);
         assertThat(states.snapshot()).isEqualTo(Map.of("orders", "1"));
-        try (Connection transaction = begin(database)) {
+        try (Connection transaction = database.begin()) {
             assertThatThrownBy(() -> session.join(transaction, LIMIT, null)).isInstanceOf(StateFenceException.class);
             transaction.rollback();
         }
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "MYSQL_9"})
     void fencesThatOverlapForEverKeepNoCheckpointFromBeingWritten(TestDatabase database) throws Exception {
         StateSession session = states(database).open(1, "a", "lease");
         AtomicBoolean over = new AtomicBoolean();
@@ -165,7 +157,15 @@ class DatabaseTransactionsTest {
         try {
             for (int i = 1; i <= 20; i++) {
                 Map<String, String> next = Map.of("orders", String.valueOf(i));
-                session.write(before -> next);
+                if (i % 2 == 0) {
+                    session.write(before -> next);
+                } else {
+                    try (Connection transaction = database.begin()) {
+                        StateSession.Joined joined = session.join(transaction, LIMIT, before -> next);
+                        transaction.commit();
+                        assertThat(joined.ended(true)).isTrue();
+                    }
+                }
                 assertThat(session.entries()).isEqualTo(next);
             }
         } finally {
@@ -177,10 +177,10 @@ class DatabaseTransactionsTest {
     }
 
     private static void fenceAgainAndAgain(TestDatabase database, StateSession session, AtomicBoolean over) {
-        try (Connection transaction = begin(database)) {
+        try (Connection transaction = database.begin()) {
             while (!over.get()) {
                 StateSession.Joined joined = session.join(transaction, LIMIT, null);
-                TimeUnit.MILLISECONDS.sleep(3);
+                TimeUnit.MILLISECONDS.sleep(20);
                 transaction.commit();
                 assertThat(joined.ended(true)).isTrue();
             }
@@ -231,7 +231,7 @@ class DatabaseTransactionsTest {
         JdbcStores stores = new JdbcStores(database.pool(), TestDatabase.PATIENT);
         try (LeaseStore own = stores.lease(name);
                 LeaseStore other = stores.lease(name);
-                Connection transaction = begin(database)) {
+                Connection transaction = database.begin()) {
             Freezing store = new Freezing(own);
             Lease term = time.start(store, stores.state(name)).current().orElseThrow();
             LeaderLease second = time.start(other, states(database));
@@ -251,7 +251,7 @@ class DatabaseTransactionsTest {
     @ValueSource(booleans = {true, false})
     void aConnectionOfThePoolIsGivenBackAsItWas(boolean onlyFenced) throws Exception {
         StateSession session = states(TestDatabase.MARIADB).open(1, "a", "lease");
-        try (Connection transaction = begin(TestDatabase.MARIADB);
+        try (Connection transaction = TestDatabase.MARIADB.begin();
                 Statement statement = transaction.createStatement()) {
             statement.execute("set idle_transaction_timeout = 77, idle_write_transaction_timeout = 78");
             StateSession other = states(TestDatabase.MARIADB, name + "-other").open(1, "a", "lease");

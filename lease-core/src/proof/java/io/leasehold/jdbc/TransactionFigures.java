@@ -106,6 +106,9 @@ class TransactionFigures {
             throws Exception {
         try (Connection connection = pool.getConnection()) {
             connection.setAutoCommit(false);
+            if (kind != Kind.PLAIN) {
+                session.tag(connection);
+            }
             try (Statement statement = connection.createStatement()) {
                 statement.execute("select count(*) from work where id = "
                         + ThreadLocalRandom.current().nextInt(1000));

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -53,6 +54,22 @@ class MigrationsTest {
 
             lease.check();
             assertThat(lease.read().record()).extracting("epoch", "released").containsExactly(Fixture.EPOCH, true);
+        }
+    }
+
+    /** The tables of format 1 differ between MariaDB and MySQL only in their collation. */
+    @Test
+    void theMysqlScriptMigratesFormat1() throws Exception {
+        Map<String, String> fixture = new HashMap<>(Fixture.read(Fixture.FORMAT_1, "mariadb"));
+        fixture.replaceAll((part, sql) -> sql.replace("utf8mb4_nopad_bin", "utf8mb4_0900_bin"));
+        DatabaseStorage database = Storages.database("mysql");
+        database.load(fixture);
+        database.migrate();
+        try (StoreClient client = new StoreClient(database.address())) {
+            assertThat(client.open("orders").lease().read().record())
+                    .extracting("epoch", "released")
+                    .containsExactly(Fixture.EPOCH, true);
+            assertThat(client.open("orders").state().snapshot()).isNotEmpty();
         }
     }
 

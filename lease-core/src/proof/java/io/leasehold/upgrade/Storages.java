@@ -1,6 +1,7 @@
 package io.leasehold.upgrade;
 
 import io.leasehold.jdbc.MariaServer;
+import io.leasehold.jdbc.MysqlServer;
 import io.leasehold.jdbc.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +37,9 @@ final class Storages {
             return new DatabaseStorage(platform, "jdbc:h2:tcp://localhost:" + h2Port() + "/mem:" + name);
         }
         boolean postgres = platform.equals("postgresql");
-        String url = postgres ? PostgresServer.url() + "?user=postgres" : MariaServer.url() + "?user=root";
+        String url = postgres
+                ? PostgresServer.url() + "?user=postgres"
+                : (platform.equals("mysql") ? MysqlServer.V8.url() : MariaServer.url()) + "?user=root";
         new DatabaseStorage(platform, url).execute("create schema " + name);
         return new DatabaseStorage(
                 platform, postgres ? url + "&currentSchema=" + name : url.replace("/leasehold", "/" + name));

@@ -95,7 +95,7 @@ public final class MariaServer {
         }
     }
 
-    private static Process begin(Path directory, List<String> command) throws IOException {
+    static Process begin(Path directory, List<String> command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile());
@@ -104,14 +104,14 @@ public final class MariaServer {
         return builder.start();
     }
 
-    private static void awaitServer(Process server, int port) {
+    static void awaitServer(Process server, int port) {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(50))
                 .ignoreExceptionsInstanceOf(SQLException.class)
                 .until(() -> {
                     if (!server.isAlive()) {
-                        throw new IllegalStateException("MariaDB ended with " + server.exitValue());
+                        throw new IllegalStateException("The server ended with " + server.exitValue());
                     }
                     try (Connection connection =
                                     DriverManager.getConnection("jdbc:mariadb://127.0.0.1:" + port + "/", "root", "");
@@ -121,7 +121,7 @@ public final class MariaServer {
                 });
     }
 
-    private static void stop(Process server, Path directory) {
+    static void stop(Process server, Path directory) {
         server.destroy();
         try {
             if (!server.waitFor(10, TimeUnit.SECONDS)) {

@@ -18,16 +18,19 @@ public final class PostgresServer {
     private static EmbeddedPostgres start() {
         ((Logger) LoggerFactory.getLogger("io.zonky.test")).setLevel(Level.WARN);
         try {
-            return EmbeddedPostgres.builder()
-                    .setOverrideWorkingDirectory(
-                            Path.of("target", "embedded-postgres").toFile())
-                    .setServerConfig("max_connections", "200")
-                    .setPort(Ports.reserve())
-                    .setPGStartupWait(Duration.ofMinutes(1))
-                    .start();
+            return builder().start();
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    static EmbeddedPostgres.Builder builder() {
+        return EmbeddedPostgres.builder()
+                .setOverrideWorkingDirectory(
+                        Path.of("target", "embedded-postgres").toFile())
+                .setServerConfig("max_connections", "200")
+                .setPort(Ports.reserve())
+                .setPGStartupWait(Duration.ofMinutes(1));
     }
 
     static int port() {

@@ -13,10 +13,14 @@ import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.RepeatedTest;
@@ -70,14 +74,16 @@ class SessionsTest {
 
     /** A primary that was replaced may go on running, and a pool would hand out its connections for long. */
     @Test
-    void aConnectionToADatabaseThatTakesNoWritesIsEnded() throws Exception {
-        Connection connection = TestDatabase.H2_MEMORY.pool().getConnection();
+    void aConnectionToADatabaseThatTakesNoWritesIsEnded() {
         List<String> calls = new CopyOnWriteArrayList<>();
-        Connection replaced = proxy(Connection.class, (self, method, arguments) -> {
-            calls.add(method.getName());
-            return method.invoke(connection, arguments);
+        Sessions sessions = sessions(Duration.ofMinutes(1), () -> {
+            Connection connection = TestDatabase.H2_MEMORY.pool().getConnection();
+            return proxy(Connection.class, (self, method, arguments) -> {
+                calls.add(method.getName());
+                return method.invoke(connection, arguments);
+            });
         });
-        Sessions sessions = sessions(Duration.ofMinutes(1), () -> replaced);
+
         assertThatThrownBy(() -> sessions.call(session -> {
                     throw new SQLException("read-only", "HY000", 1290);
                 }))
@@ -108,6 +114,32 @@ class SessionsTest {
         closing.join();
         slow.join();
         assertThat(allGivenBack).isTrue();
+    }
+
+    /** The pool can only retire a connection that it gets back, and it may have no other one. */
+    @Test
+    void theKeptConnectionIsReturnedOnceAnotherOneIsBorrowed() throws Exception {
+        BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
+        Semaphore free = new Semaphore(1);
+        DataSource pool = proxy(DataSource.class, (self, method, arguments) -> {
+            free.acquire();
+            return TestDatabase.H2_MEMORY.pool().getConnection();
+        });
+        Sessions sessions = new Sessions(pool, TestDatabase.PATIENT, new Notices(), timers::add);
+        sessions.opened();
+        Connection first = sessions.call(Session::connection);
+
+        timers.take().run();
+        await().until(free::hasQueuedThreads);
+        assertThat(sessions.call(Session::connection)).isSameAs(first);
+
+        free.release(100);
+        await().until(() -> {
+            Optional.ofNullable(timers.poll()).ifPresent(Runnable::run);
+            return first.isClosed();
+        });
+        assertThat(sessions.call(STATEMENT)).isTrue();
+        sessions.closed();
     }
 
     private Thread startHangingCall(Sessions sessions) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -17,6 +18,8 @@ import java.util.function.Consumer;
 enum TestDatabase {
     POSTGRESQL,
     MARIADB,
+    MYSQL_8,
+    MYSQL_9,
     H2_MEMORY,
     H2_FILE;
 
@@ -32,6 +35,8 @@ enum TestDatabase {
         return switch (this) {
             case POSTGRESQL -> PostgresServer.url();
             case MARIADB -> MariaServer.url();
+            case MYSQL_8 -> MysqlServer.V8.url();
+            case MYSQL_9 -> MysqlServer.V9.url();
             case H2_MEMORY -> "jdbc:h2:mem:leasehold;DB_CLOSE_DELAY=-1" + H2_LOCKS;
             case H2_FILE -> H2Files.url() + H2_LOCKS;
         };
@@ -46,6 +51,7 @@ enum TestDatabase {
         return switch (this) {
             case POSTGRESQL -> "schema-postgresql.sql";
             case MARIADB -> "schema-mariadb.sql";
+            case MYSQL_8, MYSQL_9 -> "schema-mysql.sql";
             case H2_MEMORY, H2_FILE -> "schema-h2.sql";
         };
     }
@@ -65,6 +71,13 @@ enum TestDatabase {
     /** A pool for all tests, with the tables in place. */
     HikariDataSource pool() {
         return Pools.of(this);
+    }
+
+    /** Begins a transaction on a connection of its own. */
+    Connection begin() throws SQLException {
+        Connection connection = DriverManager.getConnection(pool().getJdbcUrl(), user(), "");
+        connection.setAutoCommit(false);
+        return connection;
     }
 
     void execute(String... statements) throws SQLException {

@@ -1,0 +1,10 @@
+package io.leasehold.jdbc;
+
+import org.junit.jupiter.api.Tag;
+
+@Tag("servers")
+class Mysql9ContractsTest extends DatabaseContracts {
+    Mysql9ContractsTest() {
+        super(TestDatabase.MYSQL_9);
+    }
+}

@@ -1,0 +1,63 @@
+package io.leasehold.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.state.StateStore;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Which connections can include the state in their transactions. */
+@Tag("servers")
+class TableIdentityTest {
+    private final String schema = TestDatabase.newName().substring(0, 13).replace('-', '_');
+
+    private static StateStore states(TestDatabase database, String table) {
+        return new JdbcStores(
+                        database.pool(), new JdbcStores.Options("lease", table, TestDatabase.PATIENT.timeout(), false))
+                .state("orders");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void onlyTheSameDatabaseIsRecognized(TestDatabase database) throws Exception {
+        StateStore states = states(database, "lease_state");
+        for (TestDatabase other : TestDatabase.values()) {
+            try (Connection transaction = other.begin()) {
+                assertThat(states.isReachedBy(transaction)).as("%s", other).isEqualTo(other == database);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aTableOfTheSameNameInAnotherSchemaIsAnotherTable(TestDatabase database) throws Exception {
+        database.execute("create schema " + schema);
+        database.execute(database.statements(schema + ".lease", schema + ".lease_state"));
+        try (Connection transaction = database.begin();
+                Statement statement = transaction.createStatement()) {
+            assertThat(states(database, schema + ".lease_state").isReachedBy(transaction))
+                    .isTrue();
+
+            statement.execute((database == TestDatabase.POSTGRESQL ? "set search_path = " : "use ") + schema);
+
+            assertThat(states(database, "lease_state").isReachedBy(transaction)).isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8"})
+    void aUserNeedsThePermissionToUpdateTheState(TestDatabase database) throws Exception {
+        database.execute("create user " + schema, "grant select on lease_state to " + schema);
+        try (Connection connection = DriverManager.getConnection(database.url(), schema, "")) {
+            assertThat(states(database, "lease_state").isReachedBy(connection)).isFalse();
+
+            database.execute("grant update on lease_state to " + schema);
+
+            assertThat(states(database, "lease_state").isReachedBy(connection)).isTrue();
+        }
+    }
+}
