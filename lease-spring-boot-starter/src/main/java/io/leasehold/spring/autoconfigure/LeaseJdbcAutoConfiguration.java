@@ -3,18 +3,24 @@ package io.leasehold.spring.autoconfigure;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.jdbc.EmbeddedDatabaseConnection;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-import org.springframework.boot.jdbc.init.PlatformPlaceholderDatabaseDriverResolver;
+import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
@@ -48,6 +54,31 @@ final class LeaseJdbcAutoConfiguration {
         return new JdbcBackEnd(properties, LeaseDataSources.find(properties, beans));
     }
 
+    /** Warns of a pool whose only connection the lease keeps. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(DataSourcePoolMetadataProvider.class)
+    static final class PoolSize {
+        private static final Logger LOG = LoggerFactory.getLogger(PoolSize.class);
+
+        @Bean
+        @ConditionalOnMissingBean(name = "leasePoolSizeWarning")
+        SmartInitializingSingleton leasePoolSizeWarning(
+                LeaseProperties lease, LeaseJdbcProperties properties, ListableBeanFactory beans) {
+            return () -> {
+                DataSourcePoolMetadata pool = new CompositeDataSourcePoolMetadataProvider(
+                                beans.getBeansOfType(DataSourcePoolMetadataProvider.class)
+                                        .values())
+                        .getDataSourcePoolMetadata(LeaseDataSources.find(properties, beans));
+                if (lease.store() == Store.JDBC && pool != null && Objects.equals(pool.getMax(), 1)) {
+                    LOG.warn(
+                            "The lease's connection pool has a maximum size of 1, and the lease keeps that connection. The application"
+                                    + " gets no connection from this pool, and the lease can't exchange its own. Set the size to 2 or more"
+                                    + " (spring.datasource.hikari.maximum-pool-size)");
+                }
+            };
+        }
+    }
+
     /** The tables, where the application asks for them. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(DataSourceScriptDatabaseInitializer.class)
@@ -67,8 +98,10 @@ final class LeaseJdbcAutoConfiguration {
             }
             DataSource dataSource = LeaseDataSources.find(properties, beans);
             DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
-            settings.setSchemaLocations(
-                    List.copyOf(new PlatformPlaceholderDatabaseDriverResolver().resolveAll(dataSource, SCRIPTS)));
+            if (properties.initializeSchema() == DatabaseInitializationMode.ALWAYS
+                    || EmbeddedDatabaseConnection.isEmbedded(dataSource)) {
+                settings.setSchemaLocations(List.of(SqlScripts.resolve(dataSource, SCRIPTS)));
+            }
             settings.setMode(properties.initializeSchema());
             return new SchemaInitializer(dataSource, settings);
         }

@@ -13,6 +13,8 @@ import org.springframework.boot.sql.init.DatabaseInitializationMode;
  * @param stateTable Table of the states, after a schema and a dot where one is needed.
  * @param notices Whether to announce a released lease with NOTIFY. Only used with PostgreSQL.
  * @param initializeSchema When to create or migrate the tables at startup.
+ * @param abortStaleTransactions Whether the next leader may abort the transactions that this instance leaves open. Adds a
+ *     statement to the start of each transaction of the leader.
  */
 @ConfigurationProperties("lease.jdbc")
 record LeaseJdbcProperties(
@@ -20,4 +22,5 @@ record LeaseJdbcProperties(
         @DefaultValue("lease") String table,
         @DefaultValue("lease_state") String stateTable,
         @DefaultValue("true") boolean notices,
-        @DefaultValue("never") DatabaseInitializationMode initializeSchema) {}
+        @DefaultValue("never") DatabaseInitializationMode initializeSchema,
+        @DefaultValue("true") boolean abortStaleTransactions) {}

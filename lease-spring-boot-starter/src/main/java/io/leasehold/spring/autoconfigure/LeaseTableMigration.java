@@ -11,7 +11,6 @@ import java.util.Set;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.jdbc.init.PlatformPlaceholderDatabaseDriverResolver;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.ResultSetExtractor;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -33,9 +32,7 @@ final class LeaseTableMigration {
     static void runIfNeeded(DataSource dataSource) {
         Set<String> columns = columns(dataSource);
         if (columns.containsAll(FORMAT_1) && !columns.containsAll(ADDED)) {
-            String script = new PlatformPlaceholderDatabaseDriverResolver()
-                    .resolveAll(dataSource, SCRIPT)
-                    .get(0);
+            String script = SqlScripts.resolve(dataSource, SCRIPT);
             LOG.info("Migrating the table lease with {}", script);
             DatabasePopulatorUtils.execute(connection -> run(connection, script), dataSource);
         }

@@ -3,6 +3,7 @@ package io.leasehold.spring.health;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.FencingStatus;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -25,11 +26,12 @@ final class LeaseHealthAutoConfiguration {
     @ConditionalOnBean(LeaderLifecycle.class)
     @ConditionalOnMissingBean(name = "leaseHealthIndicator")
     @ConditionalOnEnabledHealthIndicator("lease")
-    HealthContributor leaseHealthIndicator(ObjectProvider<LeaderLifecycle> lifecycles) {
+    HealthContributor leaseHealthIndicator(
+            ObjectProvider<LeaderLifecycle> lifecycles, ObjectProvider<FencingStatus> fencing) {
         return HealthOfLeases.of(
                 lifecycles.stream().toList(),
                 lifecycle -> lifecycle.lease().settings().name(),
-                LeaseHealthIndicator::new);
+                lifecycle -> HealthOfLeases.withFencing(new LeaseHealthIndicator(lifecycle), fencing.getIfAvailable()));
     }
 
     /** The component is {@code partitions}; with several such leases it has one part for each, by its name. */
@@ -37,7 +39,11 @@ final class LeaseHealthAutoConfiguration {
     @ConditionalOnBean(Partitions.class)
     @ConditionalOnMissingBean(name = "partitionsHealthIndicator")
     @ConditionalOnEnabledHealthIndicator("lease")
-    HealthContributor partitionsHealthIndicator(ObjectProvider<Partitions> all) {
-        return HealthOfLeases.of(all.stream().toList(), Partitions::name, PartitionsHealthIndicator::new);
+    HealthContributor partitionsHealthIndicator(ObjectProvider<Partitions> all, ObjectProvider<FencingStatus> fencing) {
+        return HealthOfLeases.of(
+                all.stream().toList(),
+                Partitions::name,
+                partitions -> HealthOfLeases.withFencing(
+                        new PartitionsHealthIndicator(partitions), fencing.getIfAvailable()));
     }
 }

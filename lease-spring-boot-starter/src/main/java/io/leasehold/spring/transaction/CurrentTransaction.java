@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
+import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -45,6 +46,10 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
         commits.add(commit);
     }
 
+    boolean isJta() {
+        return transaction instanceof JtaTransactionObject;
+    }
+
     Object transaction() {
         return transaction;
     }
@@ -55,7 +60,7 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
      */
     void beforeCommit(DefaultTransactionStatus status) {
         if (!commits.isEmpty()) {
-            if (transaction.getClass().getName().startsWith("org.springframework.orm.")) {
+            if (isJta() || transaction.getClass().getName().startsWith("org.springframework.orm.")) {
                 status.flush();
             }
             // Several can lock one row, and two transactions that share it before they change it would wait for each

@@ -1,6 +1,5 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -9,11 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -23,43 +18,72 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * written after the transaction. Used by the transaction's thread.
  */
 final class JoinedCommit implements TransactionSynchronization, Ordered {
-    private static final Logger LOG = LoggerFactory.getLogger(JoinedCommit.class);
-    /** The thread holds its connection while it retries, and some writes never succeed. */
-    private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(30);
-
-    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private record Savepoint(Object key, Map<String, String> entries, Set<String> removals) {}
 
     private final Transactions.TermState state;
+    private final Fencing fencing;
+    private final @Nullable CurrentTransaction transaction = CurrentTransaction.get();
     private final Deque<Savepoint> savepoints = new ArrayDeque<>();
     private Map<String, String> entries = new HashMap<>();
     private Set<String> removals = new HashSet<>();
     private @Nullable TransactionConnection connection;
     private Transactions.@Nullable Ending ending;
+    private boolean tagged;
+    private boolean lookedUp;
     private boolean over;
 
-    private JoinedCommit(Transactions.TermState state) {
+    private JoinedCommit(Transactions.TermState state, Fencing fencing) {
         this.state = state;
+        this.fencing = fencing;
     }
 
     /** That of the current transaction, which is told of its end. */
-    static JoinedCommit of(Transactions.TermState state) {
+    static JoinedCommit of(Transactions.TermState state, Fencing fencing) {
         JoinedCommit found = current(state);
         if (found != null && found.isWritten()) {
             found.unbind();
             found = null;
         }
         if (found == null) {
-            found = new JoinedCommit(state);
+            found = new JoinedCommit(state, fencing);
             found.bind();
             TransactionSynchronizationManager.registerSynchronization(found);
-            CurrentTransaction transaction = CurrentTransaction.get();
-            if (transaction != null) {
-                transaction.add(found);
-            }
+            found.begin();
         }
         return found;
+    }
+
+    /** Doesn't throw, because Spring would not clean up a transaction that has just begun. The commit repeats a failed lookup. */
+    private void begin() {
+        if (transaction == null) {
+            return;
+        }
+        transaction.add(this);
+        try {
+            TransactionConnection found = state.database() != null && fencing.mayTag(transaction) ? connection() : null;
+            if (found != null) {
+                found.accept(state::tag);
+                tagged = true;
+            }
+        } catch (RuntimeException e) {
+            fencing.warnOfMissingTag(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private @Nullable TransactionConnection connection() {
+        if (!lookedUp) {
+            connection = fencing.connection(transaction, state.database(), state::isReachedBy);
+            lookedUp = true;
+        }
+        return connection;
+    }
+
+    void requireFence() {
+        if (connection() == null) {
+            throw new IllegalStateException("The transaction can't be fenced: "
+                    + Fencing.reason(transaction, state.database()).reason() + ".");
+        }
     }
 
     /** Null where the current transaction has committed nothing, or there is none. */
@@ -141,9 +165,45 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
 
     /** As the last statement of the transaction. */
     void write() {
-        connection = TransactionConnection.of(state.database());
-        if (connection != null) {
-            ending = state.join(connection.connection(), Map.copyOf(entries), Set.copyOf(removals));
+        TransactionConnection found = connection();
+        if (found != null) {
+            found.accept(own -> {
+                ending = state.join(own, Map.copyOf(entries), Set.copyOf(removals));
+                tagged = false;
+                if (isJta()) {
+                    state.restore(own);
+                }
+            });
+        } else {
+            fencing.warn(Fencing.reason(transaction, state.database()));
+            state.checkCommit(entries, removals);
+        }
+    }
+
+    /** The last callback before the commit if the transaction manager is unknown. */
+    @Override
+    public void beforeCommit(boolean readOnly) {
+        if (transaction == null) {
+            write();
+        }
+    }
+
+    /** JTA returns the connection to its pool during the completion, so it has to be restored before. */
+    private boolean isJta() {
+        return transaction != null && transaction.isJta();
+    }
+
+    @Override
+    public void beforeCompletion() {
+        if (isJta()) {
+            removeTag();
+        }
+    }
+
+    private void removeTag() {
+        if (tagged && connection != null) {
+            tagged = false;
+            connection.accept(state::restore);
         }
     }
 
@@ -169,34 +229,10 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
             if (ending != null) {
                 ending.ended(committed);
             } else if (committed && !isOnlyFence()) {
-                writeAlone();
+                state.commitAfterTransaction(entries, removals);
             }
         } finally {
-            if (connection != null) {
-                connection.close();
-            }
-        }
-    }
-
-    /** Repeats a write that fails: from an older checkpoint, the work that was committed would be done again. */
-    private void writeAlone() {
-        long begunNs = System.nanoTime();
-        for (boolean warned = false; ; warned = true) {
-            try {
-                state.commitAlone(entries, removals);
-                return;
-            } catch (StateStoreException e) {
-                if (System.nanoTime() - begunNs > PATIENCE_NS
-                        || Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
-                if (!warned) {
-                    LOG.warn(
-                            "A transaction has committed, but its checkpoint can't be written yet; retrying. {}",
-                            e.getMessage());
-                }
-            }
-            LockSupport.parkNanos(RETRY_NS);
+            removeTag();
         }
     }
 }

@@ -3,12 +3,16 @@ package io.leasehold.spring.transaction;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.state.Transactions;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Lets commits of the state be part of Spring's transactions. */
@@ -21,8 +25,18 @@ final class LeaseTransactionsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    Transactions leaseTransactions() {
-        return new SpringTransactions();
+    Transactions leaseTransactions(Fencing fencing) {
+        return new SpringTransactions(fencing);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    Fencing leaseFencing(ObjectProvider<DataSource> dataSources, Environment environment) {
+        return new Fencing(
+                dataSources,
+                Binder.get(environment)
+                        .bind("lease.jdbc.abort-stale-transactions", Boolean.class)
+                        .orElse(true));
     }
 
     @Bean

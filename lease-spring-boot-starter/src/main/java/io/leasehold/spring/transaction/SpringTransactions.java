@@ -10,15 +10,23 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class SpringTransactions implements Transactions {
     private static final ThreadLocal<@Nullable TermState> AT_WORK = new ThreadLocal<>();
 
-    /** Fences the current transaction if there is one, it is on the database of the state, and it may write. */
-    static void fenceIfPossible(@Nullable TermState state) {
-        if (state != null
-                && TransactionSynchronizationManager.isActualTransactionActive()
-                && TransactionSynchronizationManager.isSynchronizationActive()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-                && TransactionConnection.isOn(state.database())) {
-            JoinedCommit unused = JoinedCommit.of(state);
+    private final Fencing fencing;
+
+    SpringTransactions(Fencing fencing) {
+        this.fencing = fencing;
+    }
+
+    /** Lets the current transaction commit only within the state's term, if there is one and it may write. */
+    static void fence(@Nullable TermState state, Fencing fencing) {
+        if (state != null && isWriting()) {
+            JoinedCommit unused = JoinedCommit.of(state, fencing);
         }
+    }
+
+    static boolean isWriting() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                && TransactionSynchronizationManager.isSynchronizationActive()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     }
 
     /** The state of the partition that this thread works on. */
@@ -31,7 +39,7 @@ final class SpringTransactions implements Transactions {
         TermState before = AT_WORK.get();
         AT_WORK.set(state);
         try {
-            fenceIfPossible(state);
+            fence(state, fencing);
             work.run();
         } finally {
             if (before == null) {
@@ -52,12 +60,11 @@ final class SpringTransactions implements Transactions {
             throw new IllegalStateException("A read-only transaction can't change the state or be fenced."
                     + " Remove readOnly = true, or commit outside of the transaction.");
         }
-        if (entries.isEmpty() && removals.isEmpty() && !TransactionConnection.isOn(state.database())) {
-            throw new IllegalStateException(
-                    "The transaction can't be fenced: it isn't on the database that the state is in."
-                            + " Set lease.state.store=jdbc, and let the state and the transaction use the same DataSource.");
+        JoinedCommit commit = JoinedCommit.of(state, fencing);
+        if (entries.isEmpty() && removals.isEmpty()) {
+            commit.requireFence();
         }
-        JoinedCommit.of(state).add(entries, removals);
+        commit.add(entries, removals);
         return true;
     }
 

@@ -2,10 +2,12 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
+import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -14,21 +16,25 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Hears of the begin and the commit of all transactions, and fences those on the database of the state that run in {@link
+ * Hears of the begin and the commit of all transactions, and fences those that run in {@link
  * io.leasehold.spring.LeaderOnly} methods, in listeners that follow a lease, or in {@code Partitions.forEach}. No other
  * transaction is changed.
  */
 final class TransactionListener implements TransactionExecutionListener, BeanPostProcessor, SmartInitializingSingleton {
     private final LeaderOnlyPostProcessor leaderOnly;
     private final ConfigurableListableBeanFactory beans;
+    private final Supplier<Fencing> fencing;
 
     TransactionListener(LeaderOnlyPostProcessor leaderOnly, ConfigurableListableBeanFactory beans) {
         this.leaderOnly = leaderOnly;
         this.beans = beans;
+        // A post-processor must not create other beans early.
+        this.fencing = SingletonSupplier.of(() -> beans.getBean(Fencing.class));
     }
 
     /** Spring Boot adds listeners to the managers that it makes; the application may have others, and lazy ones. */
@@ -48,33 +54,54 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     /** Some managers were made before this object, or belong to a parent context. */
     @Override
     public void afterSingletonsInstantiated() {
+        List<Object> managers = new ArrayList<>();
         BeanFactory factory = beans;
         while (factory instanceof ConfigurableListableBeanFactory each) {
-            for (String name : each.getBeanNamesForType(ConfigurableTransactionManager.class, false, false)) {
+            for (String name : each.getBeanNamesForType(TransactionManager.class, false, false)) {
                 Object manager = each.getSingleton(name);
                 if (manager != null) {
-                    Object unused = postProcessAfterInitialization(manager, name);
+                    managers.add(postProcessAfterInitialization(manager, name));
                 }
             }
             factory = each.getParentBeanFactory();
         }
-        leaderOnly.onWork(term -> SpringTransactions.fenceIfPossible(stateOf(term)));
-    }
-
-    /** Spring cleans nothing up after an exception here, so there must be none: no connection is asked for. */
-    @Override
-    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-        if (failure == null && TransactionSynchronizationManager.isSynchronizationActive()) {
-            if (transaction instanceof DefaultTransactionStatus status && status.isNewSynchronization()) {
-                CurrentTransaction.beginOnce(status.getTransaction());
-            }
-            SpringTransactions.fenceIfPossible(stateOf(leaderOnly.termAtWork()));
-            SpringTransactions.fenceIfPossible(SpringTransactions.atWork());
+        leaderOnly.onWork(this::fence);
+        if (!managers.isEmpty()) {
+            new FencingCheck(fencing.get(), beans.getBeanProvider(StateStore.class).stream()).run(managers);
         }
     }
 
-    private static Transactions.@Nullable TermState stateOf(@Nullable Lease term) {
-        return term != null && term.keepsState() && term.state() instanceof Transactions.TermState state ? state : null;
+    /** Spring cleans nothing up after an exception here, so there must be none. */
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        if (failure != null) {
+            return;
+        }
+        boolean synchronizes = false;
+        if (transaction instanceof DefaultTransactionStatus status && status.isNewSynchronization()) {
+            CurrentTransaction.beginOnce(status.getTransaction());
+            synchronizes = true;
+        }
+        Lease term = leaderOnly.termAtWork();
+        Transactions.TermState partition = SpringTransactions.atWork();
+        if (term == null && partition == null) {
+            return;
+        }
+        if (!synchronizes && transaction.isNewTransaction() && !transaction.isReadOnly()) {
+            fencing.get().warn(NotFenced.NOT_SYNCHRONIZED);
+        }
+        if (term != null) {
+            fence(term);
+        }
+        SpringTransactions.fence(partition, fencing.get());
+    }
+
+    private void fence(Lease term) {
+        if (term.keepsState() && term.state() instanceof Transactions.TermState state) {
+            SpringTransactions.fence(state, fencing.get());
+        } else if (SpringTransactions.isWriting()) {
+            fencing.get().warn(NotFenced.NO_DATABASE);
+        }
     }
 
     @Override

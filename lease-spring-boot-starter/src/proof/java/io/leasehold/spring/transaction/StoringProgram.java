@@ -22,8 +22,8 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * An application that stores the numbers 1, 2, 3 and so on while it leads, in three ways, each in a table of its own without a
- * unique key, and with a checkpoint of its own.
+ * An application that stores the numbers 1, 2, 3 and so on while it leads, in three ways, each in a table of its own
+ * and with a checkpoint of its own.
  */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration

@@ -1,0 +1,106 @@
+package io.leasehold.spring.transaction;
+
+import io.leasehold.spring.internal.FencingStatus;
+import java.sql.Connection;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Decides whether a transaction can be fenced, and reports those that can't. Thread-safe. */
+final class Fencing implements FencingStatus {
+    private static final Logger LOG = LoggerFactory.getLogger(Fencing.class);
+
+    /** Lazy, because an application without a state in a database may not have spring-jdbc. */
+    private final Supplier<ConnectionLookup> lookup;
+
+    private final boolean tagging;
+    private final Set<NotFenced> reasons = new ConcurrentSkipListSet<>();
+    private final Set<NotFenced> warned = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean warnedOfTag = new AtomicBoolean();
+    private volatile boolean anyFenced;
+
+    /** @param tagging whether transactions are tagged, so that a successor can abort them */
+    Fencing(ObjectProvider<DataSource> dataSources, boolean tagging) {
+        this.lookup = SingletonSupplier.of(() -> new ConnectionLookup(dataSources));
+        this.tagging = tagging;
+    }
+
+    /** The connection on which a transaction can include the state; null if there is none. */
+    @Nullable
+    TransactionConnection connection(
+            @Nullable CurrentTransaction current, @Nullable DataSource database, Predicate<Connection> reachesState) {
+        TransactionConnection found = current == null || database == null
+                ? null
+                : lookup.get().find(current.transaction(), database, reachesState);
+        record(found == null ? reason(current, database) : null);
+        return found;
+    }
+
+    /** Why {@link #connection} has returned null. */
+    static NotFenced reason(@Nullable CurrentTransaction current, @Nullable DataSource database) {
+        if (database == null) {
+            return NotFenced.NO_DATABASE;
+        }
+        return current == null ? NotFenced.UNKNOWN_MANAGER : ConnectionLookup.reason(current.transaction());
+    }
+
+    /** Whether the transaction's connection may be used before the application has used it. */
+    boolean mayTag(CurrentTransaction current) {
+        if (tagging && ConnectionLookup.isRoutedLazily(current.transaction())) {
+            warnOfMissingTag("its DataSource selects the database only with the first statement");
+            return false;
+        }
+        return tagging;
+    }
+
+    void warnOfMissingTag(String cause) {
+        if (warnedOfTag.compareAndSet(false, true)) {
+            LOG.warn(
+                    "If this instance freezes, the next leader can't abort a transaction of it, and may have to wait for its locks: {}",
+                    cause);
+        }
+    }
+
+    /** Updates the status; null stands for a fenced transaction. */
+    void record(@Nullable NotFenced reason) {
+        if (reason == null) {
+            anyFenced = true;
+        } else {
+            reasons.add(reason);
+        }
+    }
+
+    /** Logs each reason once. */
+    void warn(NotFenced reason) {
+        record(reason);
+        if (warned.add(reason)) {
+            String name = TransactionSynchronizationManager.getCurrentTransactionName();
+            LOG.warn(
+                    "A transaction of the leader{} is not fenced, so its work can be done twice after a failover: {}",
+                    name == null ? "" : " (" + name + ")",
+                    reason.reason());
+        }
+    }
+
+    @Override
+    public Optional<String> describe() {
+        if (reasons.isEmpty()) {
+            return anyFenced ? Optional.of("fenced") : Optional.empty();
+        }
+        return Optional.of(reasons.stream()
+                .map(NotFenced::reason)
+                .collect(Collectors.joining("; ", anyFenced ? "partly fenced. For some, " : "not fenced: ", "")));
+    }
+}

@@ -1,0 +1,187 @@
+package io.leasehold.spring.transaction;
+
+import static io.leasehold.spring.transaction.OrderApplication.lead;
+import static io.leasehold.spring.transaction.OrderApplication.runner;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.arjuna.ats.internal.jta.transaction.arjunacore.TransactionManagerImple;
+import com.arjuna.ats.internal.jta.transaction.arjunacore.TransactionSynchronizationRegistryImple;
+import io.agroal.api.configuration.supplier.AgroalDataSourceConfigurationSupplier;
+import io.agroal.narayana.NarayanaTransactionIntegration;
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.TestClock;
+import io.leasehold.spring.transaction.KilledLeadersTest.Database;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.jdbc.DatabaseDriver;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.jta.JtaTransactionManager;
+
+/** Second pools, JTA and frozen leaders on real databases. */
+class FencingOnServersTest {
+    @BeforeAll
+    static void keepNarayanasFilesInTheBuildDirectory() {
+        System.setProperty("ObjectStoreEnvironmentBean.objectStoreDir", "target/narayana");
+        System.setProperty("CoordinatorEnvironmentBean.transactionStatusManagerEnable", "false");
+        System.setProperty(
+                "CoreEnvironmentBean.processImplementationClassName",
+                "com.arjuna.ats.internal.arjuna.utils.UuidProcessId");
+    }
+
+    private static String newDatabase(Database server) throws SQLException {
+        String name = "orders_" + UUID.randomUUID().toString().substring(0, 8);
+        new JdbcTemplate(new DriverManagerDataSource(server.url())).execute("create database " + name);
+        return server.url().replaceFirst("/\\w+\\?", "/" + name + "?");
+    }
+
+    private static DataSource xaPool(String url) {
+        AgroalDataSourceConfigurationSupplier settings = new AgroalDataSourceConfigurationSupplier();
+        settings.connectionPoolConfiguration()
+                .maxSize(6)
+                .transactionIntegration(new NarayanaTransactionIntegration(
+                        new TransactionManagerImple(), new TransactionSynchronizationRegistryImple()))
+                .connectionFactoryConfiguration()
+                .jdbcUrl(url)
+                .connectionProviderClassName(DatabaseDriver.fromJdbcUrl(url).getXaDataSourceClassName());
+        return new io.agroal.pool.DataSource(settings.get());
+    }
+
+    private static ApplicationContextRunner withJta(ApplicationContextRunner runner) {
+        return runner.withBean(
+                JtaTransactionManager.class, () -> new JtaTransactionManager(new TransactionManagerImple()));
+    }
+
+    /** The successor stores the order that the leader's open transaction has inserted. */
+    private static void assertTakeoverFromFrozenLeader(OrderApplication leader, String url) {
+        JdbcTemplate successor = new JdbcTemplate(new DriverManagerDataSource(url));
+        successor.setQueryTimeout(30);
+        assertThatThrownBy(() -> leader.inTransaction(() -> {
+                    leader.insert(1);
+                    leader.insert(2);
+                    leader.takeOver();
+                    CompletableFuture.runAsync(() -> successor.update("insert into orders values (1)"))
+                            .join();
+                }))
+                .isNotInstanceOf(CompletionException.class);
+        assertThat(successor.queryForList("select number from orders", Integer.class))
+                .containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+    void aSuccessorDoesNotWaitForTheKeysOfAFrozenLeader(Database server) throws Exception {
+        String url = newDatabase(server);
+        lead(runner(url), leader -> assertTakeoverFromFrozenLeader(leader, url));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+    void aSuccessorDoesNotWaitForTheKeysOfAFrozenJtaTransaction(Database server) throws Exception {
+        String url = newDatabase(server);
+        lead(withJta(runner(() -> xaPool(url), url)), leader -> assertTakeoverFromFrozenLeader(leader, url));
+    }
+
+    @Test
+    void aHealthyLeadersTransactionMayLastLongerThanTheTtl() throws Exception {
+        TestClock clock = TestClock.stopped();
+        lead(runner(newDatabase(Database.POSTGRESQL)).withInitializer(clock::applyTo), leader -> {
+            Lease term = leader.context().getBean(LeaderLease.class).current().orElseThrow();
+            leader.store(1, () -> {
+                for (int i = 0; i < 6; i++) {
+                    clock.advance(Duration.ofMinutes(20));
+                    await().until(() -> term.remaining().toMinutes() > 50);
+                }
+                assertThat(leader.jdbc().queryForObject("show idle_in_transaction_session_timeout", String.class))
+                        .isEqualTo("0");
+            });
+            assertThat(leader.orders()).containsExactly(1);
+        });
+    }
+
+    /** Without the abort, only the fence can stop the transaction. */
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+    void aSecondPoolIsFenced(Database server) throws Exception {
+        String url = newDatabase(server);
+        lead(
+                runner(() -> new DriverManagerDataSource(url), url)
+                        .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
+                leader -> {
+                    leader.inTransaction(() -> leader.jdbc().execute("set transaction isolation level serializable"));
+                    leader.assertFenced();
+                });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+    void jtaWithOneXaDataSourceIsFenced(Database server) throws Exception {
+        String url = newDatabase(server);
+        lead(
+                withJta(runner(url))
+                        .withBean(DataSource.class, () -> xaPool(url))
+                        .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
+                OrderApplication::assertFenced);
+    }
+
+    /** Such a pool would roll the checkpoint back. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPoolThatJtaDoesNotManageIsReported(boolean autoCommit) throws Exception {
+        lead(
+                withJta(runner(newDatabase(Database.POSTGRESQL)))
+                        .withPropertyValues("spring.datasource.hikari.auto-commit=" + autoCommit),
+                leader -> {
+                    assertThat(leader.health()).isEqualTo("not fenced: " + NotFenced.NOT_ENLISTED.reason());
+                    leader.inTransaction(() -> leader.state().commit("last", "1"));
+                    assertThat(leader.storedState()).containsEntry("last", "1");
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMysqlConnectionReturnsToItsPoolWithoutTagOrTimeout(boolean jta) throws Exception {
+        String url = newDatabase(Database.MYSQL);
+        String ofThisDatabase =
+                " in (select thread_id from performance_schema.threads where processlist_db = database())";
+        lead(jta ? withJta(runner(() -> xaPool(url), url)) : runner(url), leader -> {
+            Supplier<List<?>> tags = () -> leader.jdbc()
+                    .queryForList(
+                            "select 1 from performance_schema.metadata_locks where object_name like 'leasehold-%' and owner_thread_id"
+                                    + ofThisDatabase);
+            leader.store(1, () -> assertThat(tags.get()).hasSize(1));
+            assertThatThrownBy(() -> leader.store(1, () -> {})).isInstanceOf(DuplicateKeyException.class);
+
+            assertThat(tags.get()).isEmpty();
+            assertThat(leader.jdbc()
+                            .queryForList(
+                                    "select variable_value from performance_schema.variables_by_thread where variable_name = 'wait_timeout' and thread_id"
+                                            + ofThisDatabase,
+                                    String.class))
+                    .containsOnly("28800");
+        });
+    }
+
+    @Test
+    void theSchemaIsCreatedOnMariadbThroughTheDriverOfMysql() throws Exception {
+        lead(
+                runner(newDatabase(Database.MARIADB).replace("jdbc:mariadb", "jdbc:mysql")),
+                OrderApplication::assertFenced);
+    }
+}
