@@ -74,6 +74,7 @@ class PostgresFailoverTest {
                     LeaseStore other = ofStandby.lease("orders")) {
                 LeaderLease leader = time.start(own, ofLeader.state("orders"));
                 LeaderLease standby = time.start(other, ofStandby.state("orders"));
+                time.pass(SteppedLeases.TTL);
                 storeNextOrder(leader, both);
                 await().until(() -> orders(replica).equals("1"));
                 replication.down();
