@@ -7,16 +7,11 @@ import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The hash that a lease or a state is kept in. */
 final class RedisHash {
-    private static final Logger LOG = LoggerFactory.getLogger(RedisHash.class);
-
     private final RedisStores stores;
     private final byte[] key;
     private final String location;
@@ -69,37 +64,6 @@ final class RedisHash {
             e.requireSuitable(what + " at " + location);
             throw e;
         }
-        if (stores.checkDurability()) {
-            warnOfLoss();
-        }
-    }
-
-    /** Says what a crash of the server, or a full memory, can lose, where the user may ask; CONFIG is no permission that a lease needs. */
-    private void warnOfLoss() {
-        try {
-            Map<String, String> settings = ask((asked, unused) -> asked.configGet("append*"));
-            String appendOnly = settings.getOrDefault("appendonly", "");
-            String sync = settings.getOrDefault("appendfsync", "");
-            if (appendOnly.equals("no") || sync.equals("everysec") || sync.equals("no")) {
-                LOG.warn(
-                        "{} can lose acknowledged writes in a crash, and with them a lease or its state: appendonly is {},"
-                                + " appendfsync is {}. Set appendonly to yes and appendfsync to always, or keep the state"
-                                + " in another store",
-                        stores.location(),
-                        appendOnly,
-                        sync);
-            }
-            String policy = this.<Map<String, String>>ask((asked, unused) -> asked.configGet("maxmemory-policy"))
-                    .getOrDefault("maxmemory-policy", "");
-            if (policy.startsWith("allkeys-")) {
-                LOG.warn(
-                        "{} can delete a lease or its state when its memory is full: maxmemory-policy is {}. Set it to"
-                                + " noeviction, or to a policy for keys with an expiry",
-                        stores.location(),
-                        policy);
-            }
-        } catch (RedisFailure e) {
-            LOG.debug("{} does not tell whether it keeps acknowledged writes in a crash", stores.location(), e);
-        }
+        stores.checkServer();
     }
 }

@@ -102,7 +102,7 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
         try {
             hash.check("The lease", "HGET", "HSET", "PERSIST");
         } catch (RedisFailure e) {
-            throw unreadable(e);
+            throw new LeaseStoreException("The lease at " + location() + " can't be used: " + e.getMessage(), e);
         }
     }
 

@@ -58,7 +58,8 @@ record RedisScript(String text, String digest) {
 
     /**
      * Whether the user may run the commands that are named, where the server can say so: from version 7. Each is asked about
-     * whole, because later servers count its arguments. Writes nothing.
+     * whole, because later servers count its arguments. PERSIST fails on a server that refuses writes. It changes no contents,
+     * and every write runs it too.
      */
     static final RedisScript MAY_RUN = of("""
             local rest = {HGETALL = {}, HGET = {'f'}, HSET = {'f', 'v'}, HDEL = {'f'}, EXISTS = {}, PERSIST = {}}
@@ -68,6 +69,7 @@ record RedisScript(String text, String digest) {
                 return 0
               end
             end
+            redis.call('PERSIST', KEYS[1])
             return 1
             """);
 

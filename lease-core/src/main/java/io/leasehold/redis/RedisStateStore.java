@@ -100,7 +100,7 @@ public final class RedisStateStore extends ConditionalStateStore {
         try {
             hash.check("The state", "HGETALL", "HGET", "EXISTS", "PERSIST", "HDEL", "HSET");
         } catch (RedisFailure e) {
-            throw unreadable(e);
+            throw new StateStoreException("The state at " + location() + " can't be used: " + e.getMessage(), e);
         }
     }
 

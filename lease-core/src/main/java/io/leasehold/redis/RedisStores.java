@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +67,7 @@ public final class RedisStores implements AutoCloseable {
     private final String keyPrefix;
     private final RedisLink<StatefulRedisConnection<byte[], byte[]>> link;
     private final RedisNotices notices;
-    private final AtomicBoolean durabilityChecked = new AtomicBoolean();
+    private final RedisServerCheck serverCheck;
 
     private RedisStores(
             RedisURI uri, RedisStores.Options options, ClientOptions clientOptions, ClientResources resources) {
@@ -86,6 +85,7 @@ public final class RedisStores implements AutoCloseable {
                 () -> activations.whenActive(client.connectAsync(ByteArrayCodec.INSTANCE, this.uri)),
                 options.timeout(),
                 notices::drop);
+        this.serverCheck = new RedisServerCheck(link, location());
     }
 
     /**
@@ -163,9 +163,8 @@ public final class RedisStores implements AutoCloseable {
         return new RedisKeys(keyPrefix, leaseName);
     }
 
-    /** True once, for the first store that asks: what the server may lose is said once for a lease and its state. */
-    boolean checkDurability() {
-        return durabilityChecked.compareAndSet(false, true);
+    void checkServer() throws RedisFailure {
+        serverCheck.run();
     }
 
     /** The address without credentials. */

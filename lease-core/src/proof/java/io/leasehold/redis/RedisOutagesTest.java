@@ -371,21 +371,17 @@ class RedisOutagesTest {
     }
 
     @Test
-    void aServerThatMayLoseWritesIsNamedOnceWhereTheUserMayAsk() throws Exception {
+    void aServerThatMayLoseWritesIsNamedOnceEvenWithoutConfig() throws Exception {
         for (String denied : List.of("", "-config")) {
             server.command("ACL", "SETUSER", "default", "+@all", denied.isEmpty() ? "+config" : denied);
             try (LogCapture log = new LogCapture();
                     RedisStores stores = server.stores(PATIENT)) {
                 new RedisLeaseStore(stores, "orders").check();
                 new RedisStateStore(stores, "orders").check();
-                if (denied.isEmpty()) {
-                    assertThat(log.warnings())
-                            .singleElement()
-                            .asString()
-                            .contains("appendonly is no", "Set appendonly to yes and appendfsync to always");
-                } else {
-                    assertThat(log.warnings()).isEmpty();
-                }
+                assertThat(log.warnings())
+                        .singleElement()
+                        .asString()
+                        .contains("appendonly is no", "Set appendonly to yes and appendfsync to always");
             }
         }
     }

@@ -1,0 +1,103 @@
+package io.leasehold.redis;
+
+import io.lettuce.core.RedisCommandTimeoutException;
+import io.lettuce.core.RedisFuture;
+import io.lettuce.core.api.StatefulRedisConnection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Checks the server's role, and warns once about settings that can lose data. INFO and CONFIG are optional. Thread-safe. */
+final class RedisServerCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(RedisServerCheck.class);
+
+    private final RedisLink<StatefulRedisConnection<byte[], byte[]>> link;
+    private final String location;
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private volatile boolean passed;
+
+    RedisServerCheck(RedisLink<StatefulRedisConnection<byte[], byte[]>> link, String location) {
+        this.link = link;
+        this.location = location;
+    }
+
+    /** Does nothing once it has passed, because all stores share the server. */
+    void run() throws RedisFailure {
+        if (passed) {
+            return;
+        }
+        Map<String, String> info = info();
+        if ("slave".equals(info.get("role"))) {
+            warn("is a replica that accepts writes, so instances on its master can lead too. Connect to the master");
+            throw new RedisFailure("its writes don't reach the master", RedisRefusal.READONLY, null);
+        }
+        checkPersistence(info);
+        checkEviction(info);
+        passed = true;
+    }
+
+    private void checkPersistence(Map<String, String> info) throws RedisFailure {
+        Map<String, String> config = config("append*");
+        String appendOnly = "0".equals(info.get("aof_enabled")) ? "no" : config.getOrDefault("appendonly", "unknown");
+        String sync = config.getOrDefault("appendfsync", "unknown");
+        if (appendOnly.equals("no") || sync.equals("everysec") || sync.equals("no")) {
+            warn("can lose acknowledged writes in a crash, and with them a lease or its state: appendonly is "
+                    + appendOnly + ", appendfsync is " + sync
+                    + ". Set appendonly to yes and appendfsync to always, or keep the state in another store");
+        }
+    }
+
+    private void checkEviction(Map<String, String> info) throws RedisFailure {
+        String policy = info.get("maxmemory_policy");
+        if (policy == null) {
+            policy = config("maxmemory-policy").get("maxmemory-policy");
+        }
+        if (policy == null) {
+            warn("doesn't report its maxmemory-policy. An allkeys-* policy can delete a lease or its state. Allow the"
+                    + " user to run INFO, so that the policy can be checked");
+        } else if (policy.startsWith("allkeys-")) {
+            warn("can delete a lease or its state when its memory is full: maxmemory-policy is " + policy
+                    + ". Set it to noeviction, or to a policy for keys with an expiry");
+        }
+    }
+
+    private Map<String, String> info() throws RedisFailure {
+        return askOptional(connection -> connection.async().info(), "")
+                .lines()
+                .map(line -> line.split(":", 2))
+                .filter(pair -> pair.length == 2)
+                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (first, second) -> first));
+    }
+
+    private Map<String, String> config(String pattern) throws RedisFailure {
+        return askOptional(connection -> connection.async().configGet(pattern), Map.of());
+    }
+
+    /** A server refuses a disabled command, and a proxy may close the connection. A missing answer means neither. */
+    private <T> T askOptional(Function<StatefulRedisConnection<byte[], byte[]>, RedisFuture<T>> command, T refused)
+            throws RedisFailure {
+        try {
+            return link.ask(command);
+        } catch (RedisFailure e) {
+            Throwable cause = e.getCause();
+            if (cause instanceof TimeoutException
+                    || cause instanceof RedisCommandTimeoutException
+                    || cause instanceof InterruptedException) {
+                throw e;
+            }
+            LOG.debug("{} refused an optional command", location, e);
+            return refused;
+        }
+    }
+
+    private void warn(String text) {
+        if (warned.add(text)) {
+            LOG.warn("{} {}", location, text);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.leasehold.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.faults.Ports;
+import io.leasehold.file.LogCapture;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseStoreException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The startup check reports a server that can't keep a lease. */
+@Tag("servers")
+class RedisCheckTest {
+    private final RedisServer server = new RedisServer();
+    private final RedisStores stores = server.stores(Duration.ofSeconds(30));
+
+    @AfterEach
+    void stop() {
+        stores.close();
+        server.close();
+    }
+
+    private List<String> warnings() throws LeaseStoreException {
+        try (LogCapture log = new LogCapture()) {
+            stores.lease("orders").check();
+            stores.state("orders").check();
+            return log.warnings();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CONFIG", "INFO"})
+    void evictionAndPersistenceAreReportedWithoutOneCommand(String disabled) throws Exception {
+        server.start("--maxmemory-policy", "allkeys-lru", "--rename-command", disabled, "");
+        assertThat(warnings())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("appendonly is no"),
+                        second -> assertThat(second).contains("maxmemory-policy is allkeys-lru"));
+        assertThat(server.command("DBSIZE")).isEqualTo(":0");
+    }
+
+    @Test
+    void anUnknownEvictionPolicyIsReported() throws Exception {
+        server.start();
+        server.command("ACL", "SETUSER", "default", "-info", "-config");
+        assertThat(warnings()).singleElement().asString().contains("maxmemory-policy", "INFO");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"yes", "no"})
+    void aReplicaFailsUntilItIsPromoted(String readOnly) throws Exception {
+        server.start("--replica-read-only", readOnly, "--replicaof", "127.0.0.1", Integer.toString(Ports.reserve()));
+        assertThatThrownBy(stores.lease("orders")::check)
+                .isInstanceOf(LeaseStoreException.class)
+                .hasMessageContaining("is a replica");
+        assertThatThrownBy(stores.state("orders")::check)
+                .isInstanceOf(StateStoreException.class)
+                .hasMessageContaining("is a replica");
+        server.command("REPLICAOF", "NO", "ONE");
+        stores.lease("orders").check();
+    }
+
+    @Test
+    void aMasterThatRefusesWritesFails() {
+        server.start("--min-replicas-to-write", "1");
+        assertThatThrownBy(stores.lease("orders")::check)
+                .isInstanceOf(LeaseStoreException.class)
+                .hasMessageContaining("min-replicas-to-write");
+    }
+}
