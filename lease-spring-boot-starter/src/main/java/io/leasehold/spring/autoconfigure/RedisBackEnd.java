@@ -9,10 +9,9 @@ import io.leasehold.store.LeaseStore;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.springframework.beans.factory.DisposableBean;
 
 /** Leases and states in the application's Redis. Those with the same time-out share two connections of their own. */
-final class RedisBackEnd extends ServerBackEnd implements DisposableBean {
+final class RedisBackEnd extends ServerBackEnd {
     private final LeaseRedisProperties properties;
     private final Supplier<LeaseRedisAddress> address;
     private final Map<RedisStores.Options, RedisStores> stores = new ConcurrentHashMap<>();
@@ -51,6 +50,7 @@ final class RedisBackEnd extends ServerBackEnd implements DisposableBean {
 
     @Override
     public void destroy() {
+        super.destroy();
         stores.values().forEach(RedisStores::close);
     }
 }

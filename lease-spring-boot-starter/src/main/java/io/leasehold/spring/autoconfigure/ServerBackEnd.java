@@ -1,35 +1,26 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
-import io.leasehold.internal.BoundedCall;
+import io.leasehold.internal.Workers;
+import io.leasehold.spring.autoconfigure.StartupChecks.Check;
 import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
-import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
-/**
- * Leases and states on a server. Once all beans are there each is looked at: what a person has to mend on a server that
- * answers ends the start; a server that does not answer is waited for.
- */
-abstract class ServerBackEnd implements StoreBackEnd, SmartInitializingSingleton {
-    private static final Logger LOG = LoggerFactory.getLogger(ServerBackEnd.class);
-
+/** Leases and states on a server. Their {@link StartupChecks} run once all beans exist. */
+abstract class ServerBackEnd implements StoreBackEnd, SmartInitializingSingleton, DisposableBean {
     private static final Duration LONGEST_CALL = Duration.ofSeconds(10);
     private static final Duration LONGEST_CHECK = Duration.ofSeconds(5);
-    private static final String NOT_YET = "The lease store can't be reached yet; retrying";
+    private static final long RETRY_DELAY_S = 2;
 
-    private interface Check {
-        void run() throws LeaseStoreException;
-    }
-
+    private final StartupChecks startupChecks = new StartupChecks(
+            LONGEST_CHECK, CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS, Workers.SHARED));
     private boolean instantiated;
     private final List<Check> checks = new ArrayList<>();
 
@@ -65,7 +56,7 @@ abstract class ServerBackEnd implements StoreBackEnd, SmartInitializingSingleton
                 return;
             }
         }
-        runInTime(List.of(check));
+        startupChecks.run(List.of(check));
     }
 
     @Override
@@ -73,29 +64,11 @@ abstract class ServerBackEnd implements StoreBackEnd, SmartInitializingSingleton
         synchronized (checks) {
             instantiated = true;
         }
-        runInTime(checks);
+        startupChecks.run(checks);
     }
 
-    /** All of them together hold up the start for a few seconds at most. */
-    private static void runInTime(List<Check> due) {
-        try {
-            BoundedCall.run(() -> run(due), LONGEST_CHECK, call -> call.cancel(true));
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof LeaseConfigurationException unsuitable) {
-                throw unsuitable;
-            }
-            LOG.warn(NOT_YET, e.getCause());
-        } catch (TimeoutException e) {
-            LOG.warn(NOT_YET, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private static boolean run(List<Check> checks) throws LeaseStoreException {
-        for (Check check : checks) {
-            check.run();
-        }
-        return true;
+    @Override
+    public void destroy() {
+        startupChecks.close();
     }
 }

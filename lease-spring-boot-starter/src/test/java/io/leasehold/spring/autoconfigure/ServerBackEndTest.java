@@ -1,6 +1,8 @@
 package io.leasehold.spring.autoconfigure;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
@@ -10,11 +12,17 @@ import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStoreException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** When the stores on a server are looked at. */
 class ServerBackEndTest {
+    private final AtomicBoolean down = new AtomicBoolean();
     private final LeaseSettings settings = LeaseSettings.builder("orders").build();
     private final ServerBackEnd stores = new ServerBackEnd() {
         @Override
@@ -34,9 +42,12 @@ class ServerBackEndTest {
     };
 
     /** A lease that needs a person first. */
-    private static final class Unsuitable extends ConditionalLeaseStore {
+    private final class Unsuitable extends ConditionalLeaseStore {
         @Override
-        public LeaseSnapshot read() {
+        public LeaseSnapshot read() throws LeaseStoreException {
+            if (down.getAndSet(false)) {
+                throw new LeaseStoreException("The server is down");
+            }
             throw new LeaseConfigurationException("There is no table.", "Create it.", null);
         }
 
@@ -61,5 +72,14 @@ class ServerBackEndTest {
     void aStoreThatIsMadeLaterIsLookedAtAtOnce() {
         stores.afterSingletonsInstantiated();
         assertThatThrownBy(() -> stores.leaseStore(settings)).isInstanceOf(LeaseConfigurationException.class);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aStoreThatWasDownIsCheckedInTheBackground(CapturedOutput output) {
+        down.set(true);
+        stores.leaseStore(settings);
+        stores.afterSingletonsInstantiated();
+        await().untilAsserted(() -> assertThat(output).contains("There is no table. Create it."));
     }
 }

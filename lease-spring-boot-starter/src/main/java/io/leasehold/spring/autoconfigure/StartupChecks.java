@@ -1,0 +1,94 @@
+package io.leasehold.spring.autoconfigure;
+
+import io.leasehold.internal.BoundedCall;
+import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseStoreException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the stores of one server. A misconfigured store fails the start. A check without a result is repeated in the
+ * background until it has one; a misconfiguration is then logged as an error. Thread-safe.
+ */
+final class StartupChecks {
+    interface Check {
+        void run() throws LeaseStoreException;
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(StartupChecks.class);
+    private static final String NOT_YET = "The lease store can't be reached yet; retrying";
+
+    private final Duration timeout;
+    private final Executor retries;
+    private volatile boolean closed;
+
+    /**
+     * Creates the checks.
+     *
+     * @param timeout how long {@link #run} may delay the start
+     * @param retries runs each task after a delay
+     */
+    StartupChecks(Duration timeout, Executor retries) {
+        this.timeout = timeout;
+        this.retries = retries;
+    }
+
+    void run(List<Check> checks) {
+        Set<Check> passed = ConcurrentHashMap.newKeySet();
+        try {
+            BoundedCall.run(() -> runAll(checks, passed), timeout, call -> call.cancel(true));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof LeaseConfigurationException unsuitable) {
+                throw unsuitable;
+            }
+            LOG.warn(NOT_YET, e.getCause());
+        } catch (TimeoutException e) {
+            LOG.warn(NOT_YET, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        scheduleRetry(checks.stream().filter(check -> !passed.contains(check)).toList());
+    }
+
+    private static boolean runAll(List<Check> checks, Set<Check> passed) throws LeaseStoreException {
+        for (Check check : checks) {
+            check.run();
+            passed.add(check);
+        }
+        return true;
+    }
+
+    private void scheduleRetry(List<Check> pending) {
+        if (!pending.isEmpty()) {
+            retries.execute(() -> scheduleRetry(
+                    pending.stream().filter(check -> !closed && !retry(check)).toList()));
+        }
+    }
+
+    /** Returns whether the check had a result. */
+    private static boolean retry(Check check) {
+        try {
+            check.run();
+        } catch (LeaseConfigurationException e) {
+            LOG.error(
+                    "The lease store failed its delayed startup check, so its guarantees may not hold. {}",
+                    e.getMessage());
+        } catch (LeaseStoreException | RuntimeException e) {
+            LOG.debug(NOT_YET, e);
+            return false;
+        }
+        return true;
+    }
+
+    /** Ends the retries. */
+    void close() {
+        closed = true;
+    }
+}
