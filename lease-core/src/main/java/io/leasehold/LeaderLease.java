@@ -5,6 +5,7 @@ import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
+import io.leasehold.store.LeaseStoreException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -123,22 +124,7 @@ public final class LeaderLease implements AutoCloseable {
             return;
         }
         String holder = runner == null ? firstHolder : HolderIds.newHolderId(settings.holderPrefix());
-        LeaseContext context = new LeaseContext(
-                settings,
-                holder,
-                leaseStore,
-                stateStore,
-                threads.clock(),
-                memory,
-                counters,
-                listeners,
-                observers,
-                threads.workers(),
-                threads.begins(),
-                transactions,
-                log,
-                crashDetectors);
-        LeaseRunner next = new LeaseRunner(context, threads);
+        LeaseRunner next = new LeaseRunner(newContext(holder, memory, crashDetectors), threads);
         log.info("Lease {}: {} joined the leader election at {}", settings.name(), holder, leaseStore.location());
         LeaseRunner before = runner;
         runner = next;
@@ -149,6 +135,42 @@ public final class LeaderLease implements AutoCloseable {
             runner = before;
             throw e;
         }
+    }
+
+    private synchronized LeaseContext newContext(String holder, LeaseMemory known, List<CrashDetector> detectors) {
+        return new LeaseContext(
+                settings,
+                holder,
+                leaseStore,
+                stateStore,
+                threads.clock(),
+                known,
+                counters,
+                listeners,
+                observers,
+                threads.workers(),
+                threads.begins(),
+                transactions,
+                log,
+                detectors);
+    }
+
+    /**
+     * Checks that a new instance could lead once the lease is free: the stores can be used, and the state is readable, belongs
+     * to this lease and wasn't lost. Claims nothing, and blocks while it reads the stores.
+     *
+     * @throws LeaseStoreException if the lease can't be used, or the state belongs to another lease
+     * @throws io.leasehold.state.StateStoreException if the state can't be used
+     * @throws io.leasehold.store.LeaseConfigurationException if a store is misconfigured
+     */
+    public void check() throws LeaseStoreException {
+        leaseStore.check();
+        if (stateStore != null) {
+            stateStore.check();
+            Map<String, String> unused = stateStore.snapshot();
+        }
+        LeaseContext context = newContext(firstHolder, new LeaseMemory(settings.ttl()), List.of());
+        new Standby(context, new CrashWatch(context, () -> {}), (claim, session) -> {}).check();
     }
 
     /**

@@ -144,6 +144,16 @@ final class Standby {
         return head.newest();
     }
 
+    /** Throws what would prevent a claim of the free lease. Writes nothing. */
+    void check() throws LeaseStoreException {
+        LeaseSnapshot current = context.store().read();
+        context.memory().requirePlausible(current, context.store().location());
+        if (isRecognized(current)) {
+            context.memory().saw(current);
+            StateVersion unused = newestState(current, head());
+        }
+    }
+
     /** Starts to observe from scratch after a term; a process that stepped down lets others go first for a ttl. */
     void reset(boolean rest) {
         seen = null;

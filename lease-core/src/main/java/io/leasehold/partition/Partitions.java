@@ -7,6 +7,7 @@ import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -206,6 +207,22 @@ public final class Partitions implements AutoCloseable {
      */
     public String name() {
         return settings.name();
+    }
+
+    /**
+     * Runs {@link LeaderLease#check()} for each lease that an instance has used, and for the one that a further instance would
+     * use. Claims nothing. Calls the function that makes the stores, as a start does.
+     *
+     * @throws LeaseStoreException if one of the leases can't be used
+     */
+    public void check() throws LeaseStoreException {
+        boolean used = true;
+        for (int number = 0; used; number++) {
+            LeaseSettings member = settings.named(settings.name() + "-" + number);
+            Stores opened = stores.apply(member);
+            new LeaderLease(member, opened.lease(), opened.state()).check();
+            used = number == 0 || opened.lease().read().epoch() > 0;
+        }
     }
 
     /** Takes part, and returns at once. Does nothing if this instance does already. Allowed again after a close. */
