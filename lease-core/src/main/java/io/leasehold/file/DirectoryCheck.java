@@ -84,7 +84,8 @@ final class DirectoryCheck {
         if (!Files.exists(path) && !create) {
             throw unsuitable(
                     "does not exist",
-                    "Create it, or mount the volume that it is on; the option to create it is off.",
+                    "Create it, or mount the volume that it is on; the option to create it is off"
+                            + " (lease.file.create=false).",
                     null);
         }
     }
