@@ -10,16 +10,18 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
 /**
@@ -34,12 +36,19 @@ import org.springframework.core.env.Environment;
  * for them.
  */
 @AutoConfiguration(afterName = "org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration")
-@ConditionalOnBooleanProperty(name = "lease.enabled", matchIfMissing = true)
+@Conditional(OnEnabled.class)
 @EnableConfigurationProperties(LeaseProperties.class)
 @Import(LeasesRegistrar.class)
 public final class LeaseAutoConfiguration {
 
     LeaseAutoConfiguration() {}
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnMissingBean(name = "leaseBindHandlerAdvisor")
+    static ConfigurationPropertiesBindHandlerAdvisor leaseBindHandlerAdvisor(Environment environment) {
+        return parent -> LeasePropertySources.bindHandler(parent, environment);
+    }
 
     @Bean
     @ConditionalOnMissingBean
@@ -52,6 +61,8 @@ public final class LeaseAutoConfiguration {
     @Bean(Leases.BEAN)
     @ConditionalOnMissingBean
     Leases leases(LeaseProperties properties, LeaseStores stores, ApplicationContext context) {
+        // Before any store is opened, because a misspelled key may be the reason why that fails.
+        new PropertyWarnings(properties, context.getEnvironment()).log();
         return new Leases(properties, stores, context);
     }
 
@@ -59,18 +70,17 @@ public final class LeaseAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean(name = "leaseSpread")
-    @ConditionalOnBooleanProperty("lease.spread")
+    @ConditionalOnFlag("lease.spread")
     KnownInstances leaseSpread(Leases leases, ObjectProvider<LeaderLease> all) {
         return leases.spread(all.stream());
     }
 
-    /** Not lazy: nobody asks for it. */
+    /** Not conditional on its flag, because ahead-of-time processing evaluates conditions at build time. */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    @ConditionalOnProperty("lease.check")
-    StoreCheck leaseStoreCheck(ObjectProvider<LeaseStore> leases, ObjectProvider<StateStore> states) {
-        return new StoreCheck(leases.stream(), states.stream(), System.out, System::exit);
+    StoreCheck leaseStoreCheck(ApplicationContext context) {
+        return new StoreCheck(context, System.out, System::exit);
     }
 
     @Bean

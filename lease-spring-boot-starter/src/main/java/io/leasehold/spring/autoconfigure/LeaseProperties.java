@@ -45,7 +45,7 @@ import org.springframework.boot.convert.DurationUnit;
  */
 @ConfigurationProperties("lease")
 record LeaseProperties(
-        @DefaultValue("true") boolean enabled,
+        @DefaultValue("true") Boolean enabled,
         @Nullable String name,
         @Nullable String holderId,
         @DefaultValue("file") Store store,

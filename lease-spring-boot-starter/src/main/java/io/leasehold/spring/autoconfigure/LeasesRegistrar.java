@@ -22,7 +22,6 @@ import org.springframework.beans.factory.config.RuntimeBeanReference;
 import org.springframework.beans.factory.support.AutowireCandidateQualifier;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.env.Environment;
@@ -47,9 +46,7 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
     @Override
     public void registerBeanDefinitions(AnnotationMetadata importing, BeanDefinitionRegistry registry) {
         warnOfLeasesInParent();
-        Map<String, LeaseProperties.Named> leases = Binder.get(environment)
-                .bind("lease.leases", Bindable.mapOf(String.class, LeaseProperties.Named.class))
-                .orElse(Map.of());
+        Map<String, LeaseProperties.Named> leases = new LeasePropertySources(environment).leases();
         if (leases.isEmpty()) {
             new OneLease(registry, null, true).register();
         }

@@ -16,7 +16,7 @@ final class OnStore extends SpringBootCondition {
     public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
         Store store = metadata.getAnnotations().get(ConditionalOnStore.class).getEnum("value", Store.class);
         Binder binder = Binder.get(context.getEnvironment());
-        boolean named = binder.bind("lease.enabled", Boolean.class).orElse(true)
+        boolean named = OnEnabled.isEnabled(context.getEnvironment())
                 && Stream.of("lease.store", "lease.state.store")
                         .anyMatch(property -> binder.bind(property, Store.class).orElse(null) == store);
         return new ConditionOutcome(

@@ -1,37 +1,64 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.io.PrintStream;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.Environment;
 
-/** {@code --lease.check}: tells whether the stores can be used, and ends the process before any work begins. */
+/** {@code --lease.check}: tells whether this instance could hold its leases, and ends the process before any work begins. */
 final class StoreCheck implements SmartInitializingSingleton {
     private interface Check {
         void run() throws Exception;
     }
 
-    private final Stream<LeaseStore> leases;
-    private final Stream<StateStore> states;
+    static final String FLAG = "lease.check";
+
+    private final ApplicationContext context;
     private final PrintStream out;
     private final IntConsumer exit;
     private int status;
 
-    /** A check that ends with the exit code 0, or 1 if a store can't be used. */
-    StoreCheck(Stream<LeaseStore> leases, Stream<StateStore> states, PrintStream out, IntConsumer exit) {
-        this.leases = leases;
-        this.states = states;
+    /** A check that ends with the exit code 0, or 1 if a lease can't be held. */
+    StoreCheck(ApplicationContext context, PrintStream out, IntConsumer exit) {
+        this.context = context;
         this.out = out;
         this.exit = exit;
     }
 
+    /** The flag needs no value. */
+    static boolean isRequested(Environment environment) {
+        return environment.containsProperty(FLAG)
+                && Binder.get(environment).bind(FLAG, Boolean.class).orElse(true);
+    }
+
     @Override
     public void afterSingletonsInstantiated() {
-        leases.forEach(store -> check("lease at " + store.location(), store::check));
-        states.forEach(store -> check("state at " + store.location(), store::check));
+        if (!isRequested(context.getEnvironment())) {
+            return;
+        }
+        beans(LeaseStore.class).forEach(store -> check("lease at " + store.location(), store::check));
+        beans(StateStore.class).forEach(store -> check("state at " + store.location(), store::check));
+        // The remaining checks would only repeat the failure of a store.
+        if (status == 0) {
+            beans(LeaderLifecycle.class)
+                    .map(LeaderLifecycle::lease)
+                    .forEach(lease -> check("election of " + lease.settings().name(), lease::check));
+            beans(PartitionsLifecycle.class)
+                    .map(lifecycle -> lifecycle.partitions)
+                    .forEach(partitions -> check("instances of " + partitions.name(), partitions::check));
+        }
         exit.accept(status);
+    }
+
+    /** Also creates lazy beans. */
+    private <T> Stream<T> beans(Class<T> type) {
+        return context.getBeanProvider(type).stream();
     }
 
     private void check(String what, Check check) {

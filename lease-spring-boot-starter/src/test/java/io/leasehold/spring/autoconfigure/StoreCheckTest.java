@@ -1,51 +1,183 @@
 package io.leasehold.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
-import io.leasehold.memory.MemoryStores;
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseSettings;
+import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.file.FileStores;
+import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.util.FileSystemUtils;
 
 /** With --lease.check, an application says whether its stores can be used, and ends. */
 class StoreCheckTest {
     private final List<Integer> exits = new ArrayList<>();
 
-    private List<String> check(LeaseStore leases, StateStore states) {
+    @TempDir
+    Path directory;
+
+    private ApplicationContextRunner runner(String... properties) {
+        return new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withPropertyValues("lease.name=orders", "lease.ttl=1h", "lease.file.path=" + directory, "lease.check=")
+                .withPropertyValues(properties);
+    }
+
+    private List<String> check(ApplicationContextRunner runner) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        new StoreCheck(
-                        Stream.of(leases),
-                        Stream.of(states),
-                        new PrintStream(out, true, StandardCharsets.UTF_8),
-                        exits::add)
-                .afterSingletonsInstantiated();
+        PrintStream printer = new PrintStream(out, true, StandardCharsets.UTF_8);
+        IntConsumer exit = status -> {
+            exits.add(status);
+            throw new IllegalStateException("The process has ended");
+        };
+        runner.withInitializer(context -> ((GenericApplicationContext) context)
+                        .registerBean(StoreCheck.class, () -> new StoreCheck(context, printer, exit)))
+                .run(context -> assertThat(context.getStartupFailure() == null).isEqualTo(exits.isEmpty()));
         return out.toString(StandardCharsets.UTF_8).lines().toList();
     }
 
-    @Test
-    void storesThatCanBeUsedPass() {
-        assertThat(check(MemoryStores.lease(), MemoryStores.state()))
-                .hasSize(2)
-                .allMatch(line -> line.startsWith("pass  "));
+    private void assertFails(ApplicationContextRunner runner, String... reason) {
+        assertThat(check(runner))
+                .anySatisfy(line -> assertThat(line).startsWith("fail  ").contains(reason));
+        assertThat(exits).containsExactly(1);
+    }
+
+    private static LeaseStore leaseStore(Path path, String name) {
+        return FileStores.lease(path, name, new FileStores.Options(true, false));
+    }
+
+    private static StateStore stateStore(Path path, String name) {
+        return FileStores.state(path.resolve("state"), name, new FileStores.Options(true, false));
+    }
+
+    private static void leadOnce(Path path, String name) {
+        LeaderLease lease = new LeaderLease(
+                LeaseSettings.builder(name).ttl(Duration.ofHours(1)).build(),
+                leaseStore(path, name),
+                stateStore(path, name));
+        try (lease) {
+            lease.start();
+            await().until(lease::isHeld);
+            lease.state().commit("a", "1");
+        }
+        await().until(() -> lease.status().phase() == Phase.CLOSED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease.check=yes", "lease.store=none", "lease.state.store=none", "lease.spread=true"})
+    void storesThatCanBeUsedPass(String property) {
+        assertThat(check(runner(property))).isNotEmpty().allMatch(line -> line.startsWith("pass  "));
         assertThat(exits).containsExactly(0);
     }
 
     @Test
+    void aLeaseThatIsHeldPassesAndKeepsItsLeader() {
+        runner("lease.check=false").run(context -> {
+            LeaderLease leader = context.getBean(LeaderLease.class);
+            await().until(leader::isHeld);
+            check(runner());
+            assertThat(exits).containsExactly(0);
+            leader.state().commit("a", "1");
+            assertThat(context.getBean(LeaseStore.class).read().epoch()).isOne();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"false", "no", "0"})
+    void aFalseValueStartsTheApplication(String value) {
+        assertThat(check(runner("lease.check=" + value))).isEmpty();
+        assertThat(exits).isEmpty();
+    }
+
+    @Test
     void aStoreThatCannotBeReachedFailsWithItsReason() {
-        assertThat(check(new Unreachable(), MemoryStores.state()))
-                .first()
-                .isEqualTo("fail  lease at nowhere: the server is down");
-        assertThat(exits).containsExactly(1);
+        assertFails(runner().withBean(LeaseStore.class, Unreachable::new), "lease at nowhere: the server is down");
+    }
+
+    @Test
+    void theApplicationsOwnLeaseIsChecked() {
+        assertFails(
+                runner().withBean(
+                                LeaderLease.class,
+                                () -> new LeaderLease(
+                                        LeaseSettings.builder("own").build(), new Unreachable(), null)),
+                "the server is down");
+    }
+
+    @Test
+    void theStateOfAnotherLeaseFailsEvenWithLazyInitialization() {
+        leadOnce(directory.resolve("other"), "orders");
+        assertFails(
+                runner(
+                                "lease.file.path=" + directory.resolve("new"),
+                                "lease.state.path=" + directory.resolve("other/state"))
+                        .withInitializer(context ->
+                                context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor())),
+                "is not the one that was used before");
+    }
+
+    @Test
+    void aLostStateFails() throws IOException {
+        leadOnce(directory, "orders");
+        FileSystemUtils.deleteRecursively(directory.resolve("state"));
+        assertFails(runner(), "was lost");
+    }
+
+    @Test
+    void anUnreadableStateFails() throws IOException {
+        leadOnce(directory, "orders");
+        Files.writeString(directory.resolve("state/term-1.json"), "{");
+        assertFails(runner(), "term-1.json");
+    }
+
+    @Test
+    void everyLeaseBehindPartitionsIsChecked() throws IOException {
+        for (String name : List.of("feed-0", "feed-1", "feed-2")) {
+            leadOnce(directory.resolve(name), name);
+        }
+        FileSystemUtils.deleteRecursively(directory.resolve("feed-2/state"));
+        assertFails(runner("lease.leases.feed.partitions=4"), "feed-2", "was lost");
+    }
+
+    @Test
+    void theLeasesBehindSpreadAreChecked() throws IOException {
+        Files.createFile(directory.resolve(".instance-1"));
+        assertFails(runner("lease.spread=true"), ".instance-1");
+    }
+
+    @Test
+    void aDisabledStarterFailsInsteadOfRunningTheApplication() {
+        runner("lease.enabled=false")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .isInstanceOf(LeaseConfigurationException.class)
+                        .hasMessageContainingAll("lease.check", "lease.enabled"));
     }
 
     private static final class Unreachable implements LeaseStore {
