@@ -14,14 +14,13 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiFunction;
-import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
  * Leases and states in the cluster that the application's client knows, or that the application runs in. Those with the same
  * options share a client.
  */
-final class KubernetesBackEnd extends ServerBackEnd implements DisposableBean {
+final class KubernetesBackEnd extends ServerBackEnd {
     private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(10);
 
     private final LeaseProperties properties;
@@ -128,6 +127,7 @@ final class KubernetesBackEnd extends ServerBackEnd implements DisposableBean {
 
     @Override
     public void destroy() {
+        super.destroy();
         apis.values().forEach(KubernetesStores::close);
     }
 }

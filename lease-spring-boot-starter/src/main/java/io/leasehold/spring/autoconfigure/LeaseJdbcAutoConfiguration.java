@@ -10,21 +10,26 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.jdbc.EmbeddedDatabaseConnection;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.jdbc.datasource.init.ScriptException;
 
 /** Leases and states in the application's database, where it has a {@link DataSource}. */
@@ -79,10 +84,22 @@ final class LeaseJdbcAutoConfiguration {
         }
     }
 
+    /** Matches unless the mode binds to "never". */
+    static final class OnSchemaInitialization extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            String name = "lease.jdbc.initialize-schema";
+            DatabaseInitializationMode mode = Binder.get(context.getEnvironment())
+                    .bind(name, DatabaseInitializationMode.class)
+                    .orElse(DatabaseInitializationMode.NEVER);
+            return new ConditionOutcome(mode != DatabaseInitializationMode.NEVER, name + " is " + mode);
+        }
+    }
+
     /** The tables, where the application asks for them. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(DataSourceScriptDatabaseInitializer.class)
-    @ConditionalOnExpression("!'${lease.jdbc.initialize-schema:never}'.equalsIgnoreCase('never')")
+    @Conditional(OnSchemaInitialization.class)
     static final class Schema {
 
         @Bean

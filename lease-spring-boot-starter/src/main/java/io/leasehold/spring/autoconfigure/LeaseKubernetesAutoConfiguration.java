@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.cloud.CloudPlatform;
@@ -23,8 +22,7 @@ import org.springframework.core.env.Environment;
  */
 @AutoConfiguration(before = LeaseAutoConfiguration.class)
 @ConditionalOnClass(KubernetesClient.class)
-@ConditionalOnBooleanProperty(name = "lease.enabled", matchIfMissing = true)
-@Conditional(LeaseKubernetesAutoConfiguration.OnUse.class)
+@Conditional({OnEnabled.class, LeaseKubernetesAutoConfiguration.OnUse.class})
 @EnableConfigurationProperties({LeaseProperties.class, LeaseKubernetesProperties.class})
 final class LeaseKubernetesAutoConfiguration {
 
@@ -37,7 +35,7 @@ final class LeaseKubernetesAutoConfiguration {
         @ConditionalOnStore(Store.KUBERNETES)
         static final class Storing {}
 
-        @ConditionalOnBooleanProperty("lease.kubernetes.detect-crashes")
+        @ConditionalOnFlag("lease.kubernetes.detect-crashes")
         static final class DetectingCrashes {}
     }
 
@@ -54,7 +52,7 @@ final class LeaseKubernetesAutoConfiguration {
 
     /** None outside of Kubernetes, so that the property can be set everywhere. */
     @Bean
-    @ConditionalOnBooleanProperty("lease.kubernetes.detect-crashes")
+    @ConditionalOnFlag("lease.kubernetes.detect-crashes")
     @ConditionalOnMissingBean
     @Nullable
     CrashDetector leaseCrashDetector(KubernetesBackEnd kubernetes, Environment environment) {
