@@ -45,7 +45,13 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
 
     @Override
     public void registerBeanDefinitions(AnnotationMetadata importing, BeanDefinitionRegistry registry) {
-        warnOfLeasesInParent();
+        BeanFactory parent = beans.getParentBeanFactory();
+        if (parent != null && parent.containsBean(Leases.BEAN)) {
+            LOG.warn(
+                    "This application context and its parent both have leases configured. This context uses those of the"
+                            + " parent, and its own lease properties are ignored. Exclude LeaseAutoConfiguration from the parent if this context needs its own leases");
+            return;
+        }
         Map<String, LeaseProperties.Named> leases = new LeasePropertySources(environment).leases();
         if (leases.isEmpty()) {
             new OneLease(registry, null, true).register();
@@ -58,16 +64,6 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
                 one.registerPartitions(name);
             }
         });
-    }
-
-    /** The beans of the parent would follow other leases than those of this context, or none. */
-    private void warnOfLeasesInParent() {
-        BeanFactory parent = beans.getParentBeanFactory();
-        if (parent != null && parent.containsBean(Leases.BEAN)) {
-            LOG.warn(
-                    "This application context and its parent both have leases. Listeners and @LeaderOnly methods of this"
-                            + " context may run on every instance. Exclude LeaseAutoConfiguration from the context that has none of them");
-        }
     }
 
     private boolean keepsState(boolean ownStore) {

@@ -231,7 +231,6 @@ class FailureAnalysisTest {
                 .contains("isAutoStartup()");
     }
 
-    /** Its annotated methods may run on every instance. */
     @Test
     void aContextWhoseParentHasLeasesIsExplained(CapturedOutput output) {
         String path = "lease.file.path=" + directory.resolve("lease");
