@@ -20,7 +20,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule onlyAutoConfigurationKnowsAutoConfiguration = noClasses()
             .that()
-            .resideOutsideOfPackage("..autoconfigure..")
+            .resideOutsideOfPackages("..autoconfigure..", "..spring.test")
             .and()
             .haveNameNotMatching(".*AutoConfiguration(\\$.*)?")
             .should()

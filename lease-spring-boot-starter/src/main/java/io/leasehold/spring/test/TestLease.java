@@ -1,9 +1,12 @@
 package io.leasehold.spring.test;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
@@ -15,8 +18,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * A lease in memory that a test gives to the application and takes from it. At first another holds it. Safe for use by
@@ -77,6 +83,10 @@ public final class TestLease {
     /** As each test finds it: the application stands by, and nothing has been committed. */
     void reset() {
         revoke();
+        LeaderLease lease = application.get().lease();
+        if (!lease.status().resting().isZero()) {
+            lease.rest(Duration.ZERO);
+        }
         LeaseSnapshot found = look();
         states.open(found.epoch(), OTHER, Objects.requireNonNull(found.leaseId()))
                 .write(Map.of());
@@ -96,11 +106,39 @@ public final class TestLease {
         frozen = false;
     }
 
-    /** Lets a successor open the state: the next commit of the application is refused, and its term ends. Does not wait. */
+    /**
+     * Lets a successor open the state, which ends the application's term before this method returns. Checkpoints and the
+     * transactions of the leader's work then fail with {@link NotHolderException}. Does not wait for that work, so it may be
+     * called from within it.
+     */
     public void fence() {
+        Optional<Lease> term = application.get().lease().current();
         LeaseSnapshot found = look();
         long epoch = Math.max(found.epoch(), states.head().epoch()) + 1;
         states.open(epoch, OTHER, Objects.requireNonNull(found.leaseId()));
+        term.ifPresent(this::end);
+    }
+
+    private void end(Lease fenced) {
+        if (fenced.keepsState()) {
+            outsideTransaction(() -> {
+                try {
+                    fenced.state().commit("fenced", "true");
+                } catch (StateFenceException | NotHolderException expected) {
+                    // The refused commit ends the term. Otherwise only the next renewal would.
+                }
+            });
+        } else {
+            frozen = false;
+            takeAway();
+        }
+        await("end its term", () -> !fenced.isHeld());
+    }
+
+    /** Runs a task on another thread and waits for it, so that its commits don't join the transaction of the test. */
+    static void outsideTransaction(Runnable task) {
+        CompletableFuture.runAsync(task, new SimpleAsyncTaskExecutor("lease-test-"))
+                .join();
     }
 
     /**

@@ -1,7 +1,11 @@
 package io.leasehold.spring.test;
 
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.internal.TestSlice;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -16,8 +20,17 @@ public class TestLeaseConfiguration {
     TestLeaseConfiguration() {}
 
     @Bean
-    TestLeases testLeases(ObjectProvider<LeaderLifecycle> lifecycles, Environment environment) {
-        return new TestLeases(lifecycles, environment);
+    TestLeases testLeases(
+            ObjectProvider<LeaderLifecycle> lifecycles,
+            ObjectProvider<Partitions> partitions,
+            Environment environment) {
+        return new TestLeases(lifecycles, partitions, environment);
+    }
+
+    @Bean
+    @ConditionalOnBooleanProperty(name = EnableAutoConfiguration.ENABLED_OVERRIDE_PROPERTY, havingValue = false)
+    TestSlice leaseTestSlice() {
+        return new TestSlice();
     }
 
     @Bean

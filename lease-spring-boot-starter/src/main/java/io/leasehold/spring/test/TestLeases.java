@@ -2,11 +2,14 @@ package io.leasehold.spring.test;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.partition.Partition;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.beans.factory.ObjectProvider;
@@ -15,11 +18,16 @@ import org.springframework.core.env.Environment;
 /** The leases of an application that has several, each moved by hand. Safe for use by several threads. */
 public final class TestLeases implements LeaseStores {
     private final ObjectProvider<LeaderLifecycle> lifecycles;
+    private final ObjectProvider<Partitions> partitions;
     private final Environment environment;
     private final Map<String, TestLease> leases = new ConcurrentHashMap<>();
 
-    TestLeases(ObjectProvider<LeaderLifecycle> lifecycles, Environment environment) {
+    TestLeases(
+            ObjectProvider<LeaderLifecycle> lifecycles,
+            ObjectProvider<Partitions> partitions,
+            Environment environment) {
         this.lifecycles = lifecycles;
+        this.partitions = partitions;
         this.environment = environment;
     }
 
@@ -48,9 +56,17 @@ public final class TestLeases implements LeaseStores {
         return leases.values().iterator().next();
     }
 
-    /** Takes all leases away, and waits until no listener runs. */
+    /** Takes all leases away, waits until no listener runs, and removes all checkpoints. */
     void resetAll() {
         leases.values().forEach(TestLease::reset);
+        partitions.forEach(each -> TestLease.outsideTransaction(() -> each.forEach(TestLeases::clear)));
+    }
+
+    private static void clear(Partition partition) {
+        Set<String> keys = partition.state().entries().keySet();
+        if (!keys.isEmpty()) {
+            partition.state().commit(Map.of(), keys);
+        }
     }
 
     @Override

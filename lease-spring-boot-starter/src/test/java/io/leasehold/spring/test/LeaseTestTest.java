@@ -13,7 +13,6 @@ import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.Poller;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.state.LeaderState;
-import io.leasehold.state.StateFenceException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -121,11 +120,17 @@ class LeaseTestTest {
         lease.grant();
         lease.fence();
 
-        // A renewal may have met the fence first.
-        assertThatThrownBy(() -> state.commit("a", "3"))
-                .isInstanceOfAny(StateFenceException.class, NotHolderException.class);
+        assertThat(application.isHeld()).isFalse();
+        assertThatThrownBy(() -> state.commit("a", "3")).isInstanceOf(NotHolderException.class);
         await().until(() -> !application.isHeld() && !poller.isRunning());
         await().untilAsserted(() -> assertThat(losses.reasons).containsExactly(SurrenderReason.FENCED));
+    }
+
+    @RepeatedTest(2)
+    void aRestEndsWithItsTest(TestLease lease) {
+        assertThat(application.status().resting()).isZero();
+        lease.grant().rest(Duration.ofDays(1));
+        await().until(() -> !application.isHeld());
     }
 
     @Test
