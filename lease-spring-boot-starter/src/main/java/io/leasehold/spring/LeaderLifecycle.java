@@ -246,9 +246,11 @@ public final class LeaderLifecycle
     public void onAcquired(Lease begun) {
         acquiredNs = System.nanoTime();
         surrendered = null;
-        followers.beginTerm(begun);
         withOwnClassLoader(() -> {
-            events.publish(new LeadershipAcquired(begun.name(), begun.holder(), begun.epoch()));
+            followers.preparation().run(begun, () -> {
+                followers.beginTerm(begun);
+                events.publish(new LeadershipAcquired(begun.name(), begun.holder(), begun.epoch()));
+            });
             followers.startAll(begun, onListenerStop);
         });
     }

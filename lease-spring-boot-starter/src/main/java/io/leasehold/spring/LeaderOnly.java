@@ -28,6 +28,12 @@ import java.lang.annotation.Target;
  * <p>A method whose calls are skipped returns nothing, or an {@link java.util.Optional}, which is then empty. As with every
  * advice of Spring, only calls from outside the bean are skipped. A method that Spring can't intercept is refused at the start.
  *
+ * <p>The lease is checked for each attempt of {@code @Retryable}, and after {@code @Async} or {@code @ConcurrencyLimit} has
+ * delayed a call. If other advice repeats or delays a call past the end of the term, the call throws {@link
+ * io.leasehold.NotHolderException}.
+ *
+ * <p>Methods in a child context follow the leases of its parent. Where that is impossible, the child doesn't start.
+ *
  * <p>With {@code lease.enabled=false} the annotation has no effect.
  */
 @Documented

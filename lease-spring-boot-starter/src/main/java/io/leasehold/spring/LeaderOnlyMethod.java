@@ -3,17 +3,23 @@ package io.leasehold.spring;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 
@@ -57,6 +63,10 @@ record LeaderOnlyMethod(Class<?> type, Method method) {
         return !ListenerAnnotations.on(method).isEmpty();
     }
 
+    boolean isAsync() {
+        return annotations().isPresent(Async.class) || AnnotatedElementUtils.hasAnnotation(type, Async.class);
+    }
+
     boolean isScheduled() {
         return annotations().isPresent(Scheduled.class);
     }
@@ -79,11 +89,10 @@ record LeaderOnlyMethod(Class<?> type, Method method) {
                     "Make the class and the method non-final, and the method protected or public.");
         }
         MergedAnnotations annotations = annotations();
-        if (CALLBACKS.stream().anyMatch(annotations::isPresent)) {
-            throw new UnsuitableListenerException(
-                    "@LeaderOnly on " + this
-                            + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
-                    "Listen to the events LeadershipAcquired and LeadershipLost instead.");
+        if (CALLBACKS.stream().anyMatch(annotations::isPresent)
+                || isCallback(InitializingBean.class, "afterPropertiesSet")
+                || isCallback(DisposableBean.class, "destroy")) {
+            throw refusedCallback();
         }
         if (annotations.stream(Scheduled.class).anyMatch(LeaderOnlyMethod::runsOnce)) {
             LOG.warn(
@@ -92,6 +101,32 @@ record LeaderOnlyMethod(Class<?> type, Method method) {
                             + " a fixed rate or a cron expression",
                     this);
         }
+    }
+
+    /** Refuses the init and destroy methods that a bean definition names, and {@link AutoCloseable#close()}. */
+    void requireNoCallbackOf(RootBeanDefinition definition) {
+        boolean isNamed = Stream.of(definition.getInitMethodNames(), definition.getDestroyMethodNames())
+                .filter(Objects::nonNull)
+                .flatMap(Stream::of)
+                .anyMatch(name -> isCallback(type, name));
+        String destroy = definition.getDestroyMethodName();
+        boolean infers = definition.isSingleton()
+                && !DisposableBean.class.isAssignableFrom(type)
+                && (destroy == null || destroy.equals(AbstractBeanDefinition.INFER_METHOD));
+        if (isNamed || (infers && isCallback(AutoCloseable.class, "close"))) {
+            throw refusedCallback();
+        }
+    }
+
+    private boolean isCallback(Class<?> owner, String name) {
+        return owner.isAssignableFrom(type) && method.getName().equals(name) && method.getParameterCount() == 0;
+    }
+
+    private UnsuitableListenerException refusedCallback() {
+        return new UnsuitableListenerException(
+                "@LeaderOnly on " + this
+                        + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
+                "Listen to the events LeadershipAcquired and LeadershipLost instead.");
     }
 
     void requireSkippable() {

@@ -11,9 +11,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
@@ -32,7 +36,8 @@ import org.springframework.core.env.Environment;
 /**
  * Finds what is annotated with {@link LeaderOnly}. Of a listener method it notes the id, by which its container follows the
  * lease. In front of any other method it puts an advice. That comes before advices that begin something for the call, such
- * as a transaction, and inside {@code @Async}, so that it looks where and when the work is done.
+ * as a transaction, and inside {@code @Async}, {@code @Retryable} and {@code @ConcurrencyLimit}, so that it checks the lease
+ * where and when the work is done. Any other advice may delay or repeat the call too, so a second check follows the last one.
  */
 @SuppressWarnings("deprecation")
 public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
@@ -42,6 +47,9 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     private final transient Map<LeaderOnlyMethod, LeaseListeners> resolved = new ConcurrentHashMap<>();
     private final transient SkippedMessageWarning skippedMessages = new SkippedMessageWarning();
     private final transient ObjectProvider<LeaderLifecycle> leases;
+    private final transient Advisor lastCheck = new DefaultPointcutAdvisor(
+            new Methods(method -> method.isAdvised() || (method.annotation() != null && method.isListener())),
+            (MethodInterceptor) this::checkAgain);
     private transient @Nullable LeaderOnlyRegistry registry;
 
     private transient boolean interceptsMethods = true;
@@ -53,11 +61,12 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
      */
     public LeaderOnlyPostProcessor(ObjectProvider<LeaderLifecycle> leases) {
         this.leases = leases;
-        // Before those of @Scheduled and @Async, which work on the proxy.
-        setOrder(Ordered.LOWEST_PRECEDENCE - 1);
+        // Before those of @Scheduled, @Async, @Retryable and @ConcurrencyLimit, which work on the proxy.
+        setOrder(Ordered.LOWEST_PRECEDENCE - 2);
         setBeforeExistingAdvisors(true);
         setProxyTargetClass(true);
-        this.advisor = new DefaultPointcutAdvisor(new Skippable(), (MethodInterceptor) this::invoke);
+        this.advisor =
+                new DefaultPointcutAdvisor(new Methods(LeaderOnlyMethod::isAdvised), (MethodInterceptor) this::invoke);
     }
 
     @Override
@@ -69,6 +78,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                         .bind("lease.leader-only.enabled", Boolean.class)
                         .orElse(true);
         registry = new LeaderOnlyRegistry((ConfigurableListableBeanFactory) beanFactory, interceptsMethods);
+        ContextHierarchy.inheritFencing((ConfigurableListableBeanFactory) beanFactory);
     }
 
     /** Checks that every lease that is named exists. */
@@ -76,6 +86,11 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     public void afterSingletonsInstantiated() {
         registry().methods().forEach((method, lease) -> lifecycle(method.toString(), lease));
         registry().followers().forEach(this::lifecycle);
+        if (registry().isInChild()) {
+            findSources(true);
+        }
+        // Later post-processors may have added advice.
+        registry().annotatedSingletons().forEach(this::addLastCheck);
     }
 
     /**
@@ -127,10 +142,31 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        if (!(bean instanceof AopInfrastructureBean)) {
-            registry().add(beanName, AopUtils.getTargetClass(bean));
+        boolean annotated =
+                !(bean instanceof AopInfrastructureBean) && registry().add(beanName, AopUtils.getTargetClass(bean));
+        Object processed = super.postProcessAfterInitialization(bean, beanName);
+        if (annotated) {
+            addLastCheck(processed);
         }
-        return super.postProcessAfterInitialization(bean, beanName);
+        return processed;
+    }
+
+    private void addLastCheck(Object bean) {
+        if (interceptsMethods && bean instanceof Advised proxy && !proxy.isFrozen()) {
+            List<Advisor> all = List.of(proxy.getAdvisors());
+            if (!all.stream().allMatch(LeaderOnlyPostProcessor::isOwn) && !lastCheck.equals(all.get(all.size() - 1))) {
+                proxy.addAdvisor(lastCheck);
+            }
+        }
+    }
+
+    /** Whether the post-processor of any context has advised the bean. */
+    static boolean isGuarded(@Nullable Object bean) {
+        return bean instanceof Advised proxy && Stream.of(proxy.getAdvisors()).anyMatch(LeaderOnlyPostProcessor::isOwn);
+    }
+
+    private static boolean isOwn(Advisor advisor) {
+        return advisor instanceof DefaultPointcutAdvisor own && own.getPointcut() instanceof Methods;
     }
 
     @Override
@@ -143,32 +179,66 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     }
 
     private @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        Object target = invocation.getThis();
-        Class<?> type = target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
-        Method method = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
-        LeaderOnlyMethod annotated = new LeaderOnlyMethod(type, method);
-        LeaseListeners listening = resolved.computeIfAbsent(annotated, called -> {
-            LeaderOnly annotation = called.annotation();
-            return lifecycle(called.toString(), annotation == null ? "" : annotation.value())
-                    .followers();
-        });
+        LeaderOnlyMethod annotated = methodOf(invocation);
+        LeaseListeners listening = followersOf(annotated);
         if (termAtWork() != null || registry().handlesMessages(annotated)) {
             // After a skipped call, the caller would acknowledge or commit work that wasn't done.
             if (!listening.beginRequiredCall()) {
-                throw new NotHolderException("The @LeaderOnly method " + annotated
-                        + " was called while this process does not hold the lease '"
-                        + listening.lease().settings().name() + "'");
+                throw notHeld(annotated);
             }
         } else if (!listening.beginCall()) {
             annotated.requireSkippable();
             skippedMessages.skipped(annotated);
-            return method.getReturnType() == Optional.class ? Optional.empty() : null;
+            return annotated.method().getReturnType() == Optional.class ? Optional.empty() : null;
         }
-        try {
+        return proceed(invocation, listening);
+    }
+
+    /** Throws instead of skipping: the advice around it would commit or cache the result of a skipped call. */
+    private @Nullable Object checkAgain(MethodInvocation invocation) throws Throwable {
+        Lease term = termAtWork();
+        if (term != null && term.isHeld()) {
             return invocation.proceed();
+        }
+        LeaderOnlyMethod annotated = methodOf(invocation);
+        if (term == null && annotated.isListener()) {
+            // A listener may be called directly: only its container follows the lease.
+            return invocation.proceed();
+        }
+        // Without a term, an advice has moved the call to another thread.
+        LeaseListeners listening = followersOf(annotated);
+        if (term != null || !listening.beginRequiredCall()) {
+            throw notHeld(annotated);
+        }
+        return proceed(invocation, listening);
+    }
+
+    private static @Nullable Object proceed(MethodInvocation begun, LeaseListeners listening) throws Throwable {
+        try {
+            return begun.proceed();
         } finally {
             listening.endCall();
         }
+    }
+
+    private NotHolderException notHeld(LeaderOnlyMethod method) {
+        return new NotHolderException(
+                "The @LeaderOnly method " + method + " was called while this process does not hold the lease '"
+                        + followersOf(method).lease().settings().name() + "'");
+    }
+
+    private static LeaderOnlyMethod methodOf(MethodInvocation invocation) {
+        Object target = invocation.getThis();
+        Class<?> type = target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
+        return new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
+    }
+
+    private LeaseListeners followersOf(LeaderOnlyMethod method) {
+        return resolved.computeIfAbsent(method, called -> {
+            LeaderOnly annotation = called.annotation();
+            return lifecycle(called.toString(), annotation == null ? "" : annotation.value())
+                    .followers();
+        });
     }
 
     private LeaderLifecycle lifecycle(Follower follower) {
@@ -197,15 +267,17 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         return meant.get(0);
     }
 
-    /** The annotated methods that are no listeners. */
-    private static final class Skippable extends StaticMethodMatcherPointcut {
-        Skippable() {
+    private static final class Methods extends StaticMethodMatcherPointcut {
+        private final Predicate<LeaderOnlyMethod> filter;
+
+        Methods(Predicate<LeaderOnlyMethod> filter) {
+            this.filter = filter;
             setClassFilter(type -> AnnotationUtils.isCandidateClass(type, LeaderOnly.class));
         }
 
         @Override
         public boolean matches(Method method, Class<?> targetClass) {
-            return new LeaderOnlyMethod(targetClass, AopUtils.getMostSpecificMethod(method, targetClass)).isAdvised();
+            return filter.test(new LeaderOnlyMethod(targetClass, AopUtils.getMostSpecificMethod(method, targetClass)));
         }
     }
 }

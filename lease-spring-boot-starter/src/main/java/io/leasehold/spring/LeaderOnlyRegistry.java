@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.spring.internal.AsyncListeners;
 import io.leasehold.spring.internal.HandlerSources;
 import io.leasehold.spring.internal.HandlerSources.Handler;
 import io.leasehold.store.LeaseConfigurationException;
@@ -33,6 +34,7 @@ final class LeaderOnlyRegistry {
     private final ConfigurableListableBeanFactory beans;
     private final EmbeddedValueResolver values;
     private final boolean interceptsMethods;
+    private final boolean inChild;
     private final Map<Class<?>, Boolean> isAnnotated = new ConcurrentHashMap<>();
     private final Set<AnnotatedBean> annotatedBeans = ConcurrentHashMap.newKeySet();
     private final Map<LeaderOnlyMethod, String> methods = new ConcurrentHashMap<>();
@@ -45,6 +47,16 @@ final class LeaderOnlyRegistry {
         this.beans = beans;
         this.values = new EmbeddedValueResolver(beans);
         this.interceptsMethods = interceptsMethods;
+        this.inChild = ContextHierarchy.inheritsLeases(beans);
+    }
+
+    /** Whether the leases belong to a parent context, which controls only its own containers. */
+    boolean isInChild() {
+        return inChild;
+    }
+
+    Stream<Object> annotatedSingletons() {
+        return annotatedBeans.stream().flatMap(bean -> Stream.ofNullable(beans.getSingleton(bean.name())));
     }
 
     /** The advised methods, with the lease that each names. */
@@ -65,10 +77,10 @@ final class LeaderOnlyRegistry {
         return handlers.contains(method);
     }
 
-    /** Registers a bean that is being created. */
-    void add(String name, Class<?> type) {
+    /** Registers a bean that is being created, and returns whether it is annotated. */
+    boolean add(String name, Class<?> type) {
         if (!AnnotationUtils.isCandidateClass(type, LeaderOnly.class)) {
-            return;
+            return false;
         }
         // Not computeIfAbsent: an expression in a listener's id can create further beans.
         Boolean annotated = isAnnotated.get(type);
@@ -78,11 +90,18 @@ final class LeaderOnlyRegistry {
         }
         AnnotatedBean bean = new AnnotatedBean(name, type);
         if (annotated && !annotatedBeans.contains(bean)) {
+            if (beans.containsBeanDefinition(name)
+                    && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition) {
+                LeaderOnlyMethod.allOf(type).stream()
+                        .filter(methods::containsKey)
+                        .forEach(method -> method.requireNoCallbackOf(definition));
+            }
             if (started) {
                 findSources(bean, true);
             }
             annotatedBeans.add(bean);
         }
+        return annotated;
     }
 
     /**
@@ -111,6 +130,9 @@ final class LeaderOnlyRegistry {
             if (annotation != null) {
                 annotated = true;
                 follow(ListenerAnnotations.requireIds(method.method(), values), annotation.value());
+                if (method.isListener() && method.isAsync()) {
+                    AsyncListeners.warn(method.toString());
+                }
             }
             if (annotation != null && interceptsMethods && method.isAdvised()) {
                 method.requireAdvisable();
@@ -193,15 +215,31 @@ final class LeaderOnlyRegistry {
     }
 
     private List<String> sourcesOf(Handler handler) {
+        if (inChild) {
+            if (handler.isFactory() || ListenerAnnotations.needsSource(handler.type(), handler.method())) {
+                throw refusedInChild(handler.toString());
+            }
+            return List.of();
+        }
         return beans.getBeanProvider(HandlerSources.class)
                 .orderedStream()
                 .flatMap(sources -> sources.of(handler).stream())
                 .toList();
     }
 
+    private static UnsuitableListenerException refusedInChild(String listener) {
+        return new UnsuitableListenerException(
+                "The @LeaderOnly listener '" + listener
+                        + "' is in a child context, and the source of its messages can't follow a lease of the parent context.",
+                "Move the listener to the parent context, or exclude LeaseAutoConfiguration from the parent.");
+    }
+
     /** Returns whether there is any container. */
     private boolean follow(List<String> containers, String lease) {
         for (String container : containers) {
+            if (inChild) {
+                throw refusedInChild(container);
+            }
             if (followers.add(new Follower(container, lease)) && started) {
                 LOG.warn(
                         "The bean of the @LeaderOnly listener '{}' is created after the start, so its container can consume"

@@ -1,13 +1,18 @@
 package io.leasehold.spring;
 
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.internal.NamedListeners;
+import io.leasehold.spring.internal.TestSlice;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +23,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
@@ -75,6 +81,7 @@ final class LeaseFollowers
     /** Holds back what exists already: some of it may start in the first phase too. */
     @Override
     public void afterSingletonsInstantiated() {
+        ContextHierarchy.checkAncestors(context);
         leaderOnly.findSources(false);
         find(false);
         leases().forEach(lease -> lease.followers().holdBack());
@@ -94,6 +101,9 @@ final class LeaseFollowers
     @Override
     public void onApplicationEvent(ApplicationContextEvent event) {
         if (!event.getApplicationContext().equals(context)) {
+            if (event instanceof ContextRefreshedEvent) {
+                ContextHierarchy.checkChild(event.getApplicationContext());
+            }
             return;
         }
         if (event instanceof ContextClosedEvent) {
@@ -120,8 +130,27 @@ final class LeaseFollowers
      * leader, would otherwise be skipped on every instance.
      */
     private void awaitElection() {
-        List<LeaderLifecycle> leases = leases();
-        ListenerContainer.waitWhile(() -> leases.stream().anyMatch(LeaderLifecycle::isUndecided), electionTimeout);
+        Map<String, BooleanSupplier> undecided = new TreeMap<>();
+        leases().forEach(lease -> undecided.put(lease.name(), lease::isUndecided));
+        context.getBeanProvider(Partitions.class)
+                .forEach(partitions -> undecided.put(partitions.name(), () -> isUndecided(partitions.status())));
+        ListenerContainer.waitWhile(
+                () -> undecided.values().stream().anyMatch(BooleanSupplier::getAsBoolean), electionTimeout);
+        undecided.values().removeIf(election -> !election.getAsBoolean());
+        for (String name : undecided.keySet()) {
+            LOG.warn(
+                    "Lease {}: the first election didn't finish within {} s. The application starts anyway, and skips"
+                            + " the work that needs the lease until it holds it",
+                    name,
+                    electionTimeout.toSeconds());
+        }
+    }
+
+    /** Until this instance has joined, the status can show a predecessor. Transfers from running instances aren't awaited. */
+    private static boolean isUndecided(Partitions.Status status) {
+        boolean joining = status.share() == 0 && status.instances().size() <= status.total();
+        boolean alone = status.share() == status.total();
+        return status.failure() == null && status.held() < status.total() && (joining || alone || status.free() > 0);
     }
 
     /** Before everything else, so that no container has been started yet. */
@@ -138,7 +167,8 @@ final class LeaseFollowers
     @Override
     public synchronized void start() {
         leaderOnly.findSources(true);
-        Set<String> everywhere = find(true);
+        boolean isSlice = context.getBeanNamesForType(TestSlice.class, false, false).length > 0;
+        Set<String> everywhere = find(!isSlice);
         List<LeaderLifecycle> leases = leases();
         leases.forEach(lease -> lease.followers().holdBack());
         leases.forEach(LeaseFollowers::requireHeldBack);

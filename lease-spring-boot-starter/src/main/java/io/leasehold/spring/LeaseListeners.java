@@ -32,6 +32,7 @@ final class LeaseListeners {
     private final int startAttempts;
     private final Executor workers;
     private final InFlight calls = new InFlight();
+    private final TermPreparation preparation = new TermPreparation();
     private final LongAdder skipped = new LongAdder();
     private final LongAdder refused = new LongAdder();
     private final ListenersProgress progress;
@@ -61,6 +62,10 @@ final class LeaseListeners {
 
     LeaderLease lease() {
         return lease;
+    }
+
+    TermPreparation preparation() {
+        return preparation;
     }
 
     ListenersStatus status() {
@@ -177,7 +182,7 @@ final class LeaseListeners {
         boolean begun = false;
         try {
             Lease current = admitting;
-            if (current != null && admits.test(current)) {
+            if (current != null && preparation.await() && admits.test(current)) {
                 beginWork(current);
                 begun = true;
             }

@@ -6,6 +6,8 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -80,6 +82,14 @@ final class ListenerAnnotations {
                 || annotations(method).stream()
                         .anyMatch(annotation ->
                                 annotation.getType().getPackageName().equals(INTEGRATION));
+    }
+
+    /** Whether a skipped call is likely to lose a message, judging by the method alone. */
+    static boolean needsSource(Class<?> type, Method method) {
+        boolean isFunction = Consumer.class.isAssignableFrom(type) || Function.class.isAssignableFrom(type);
+        return mayHandleMessages(method)
+                && !annotations(method).isPresent(REDIS_LISTENER)
+                && (isFunction || !Set.of("accept", "apply").contains(method.getName()));
     }
 
     private static boolean isHandler(Method method) {

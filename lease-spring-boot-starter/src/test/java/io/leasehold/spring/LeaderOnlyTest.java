@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -217,6 +218,14 @@ class LeaderOnlyTest {
     }
 
     @Test
+    void everyKindOfInitOrDestroyMethodIsRefused() {
+        assertRefused(Initializing.class, "makes or destroys the bean");
+        assertRefused(Closing.class, "makes or destroys the bean");
+        runner().withBean(Work.class, Work::new, definition -> definition.setInitMethodName("run"))
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("makes or destroys the bean"));
+    }
+
+    @Test
     @ExtendWith(OutputCaptureExtension.class)
     void aMethodThatRunsOnceAfterTheStartIsWarnedOf(CapturedOutput output) {
         runner().withBean(OnceAfterTheStart.class)
@@ -388,6 +397,18 @@ class LeaderOnlyTest {
         @LeaderOnly
         @PostConstruct
         public void run() {}
+    }
+
+    static class Initializing implements InitializingBean {
+        @Override
+        @LeaderOnly
+        public void afterPropertiesSet() {}
+    }
+
+    static class Closing implements AutoCloseable {
+        @Override
+        @LeaderOnly
+        public void close() {}
     }
 
     static class ForeignWork extends PackagePrivateWork {}

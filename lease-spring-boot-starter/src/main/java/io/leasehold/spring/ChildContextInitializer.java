@@ -1,0 +1,23 @@
+package io.leasehold.spring;
+
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Guards the {@link LeaderOnly} methods of a child context that has no auto-configuration. Spring doesn't inherit post-processors. */
+final class ChildContextInitializer implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+    @Override
+    public void initialize(ConfigurableApplicationContext context) {
+        context.addBeanFactoryPostProcessor(beans -> {
+            if (ContextHierarchy.inheritsLeases(beans)
+                    && ContextHierarchy.isUnguarded(context)
+                    && beans instanceof BeanDefinitionRegistry registry) {
+                RootBeanDefinition definition = new RootBeanDefinition(LeaderOnlyPostProcessor.class);
+                definition.setAutowireMode(AbstractBeanDefinition.AUTOWIRE_CONSTRUCTOR);
+                registry.registerBeanDefinition("leaderOnlyPostProcessor", definition);
+            }
+        });
+    }
+}

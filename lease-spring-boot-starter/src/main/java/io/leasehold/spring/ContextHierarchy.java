@@ -1,0 +1,120 @@
+package io.leasehold.spring;
+
+import io.leasehold.store.LeaseConfigurationException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.CannotLoadBeanClassException;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/** Finds the work in parent and child contexts that is meant for the leader, and that no lease controls. */
+final class ContextHierarchy {
+    private static final Logger LOG = LoggerFactory.getLogger(ContextHierarchy.class);
+    private static final String TRANSACTION_LISTENER = "leaseTransactionListener";
+
+    private ContextHierarchy() {}
+
+    static boolean inheritsLeases(ConfigurableListableBeanFactory beans) {
+        return beans.getParentBeanFactory() instanceof ListableBeanFactory parent
+                && BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
+                                        parent, LeaderOnlyPostProcessor.class, false, false)
+                                .length
+                        > 0;
+    }
+
+    /** Lets the parent fence the transactions of a child's transaction managers. */
+    static void inheritFencing(ConfigurableListableBeanFactory child) {
+        BeanFactory parent = child.getParentBeanFactory();
+        if (parent != null && parent.containsBean(TRANSACTION_LISTENER)) {
+            child.addBeanPostProcessor(parent.getBean(TRANSACTION_LISTENER, BeanPostProcessor.class));
+        }
+    }
+
+    /** Whether {@link LeaderOnly} has no effect in the context, although no property turns it off. */
+    static boolean isUnguarded(ApplicationContext context) {
+        Binder binder = Binder.get(context.getEnvironment());
+        return context.getBeanNamesForType(LeaderOnlyPostProcessor.class, false, false).length == 0
+                && binder.bind("lease.enabled", Boolean.class).orElse(true)
+                && binder.bind("lease.leader-only.enabled", Boolean.class).orElse(true);
+    }
+
+    static void checkAncestors(ApplicationContext context) {
+        for (ApplicationContext parent = context.getParent(); parent != null; parent = parent.getParent()) {
+            requireGuarded(
+                    parent,
+                    "only a child of its application context has leases.",
+                    "Move the bean to the child context, or enable auto-configuration in the parent.");
+        }
+    }
+
+    /** Called after the child's refresh: a parent isn't notified of a child any earlier. */
+    static void checkChild(ApplicationContext child) {
+        requireGuarded(
+                child,
+                "its application context is a child that SpringApplication didn't create.",
+                "Add @ImportAutoConfiguration(LeaseAutoConfiguration.class) to the child's configuration, or move the bean to the parent.");
+        if (Binder.get(child.getEnvironment())
+                .bind("lease.listeners", String[].class)
+                .map(names -> names.length > 0)
+                .orElse(false)) {
+            List<LeaderOnlyMethod> listeners = methodsOf(child)
+                    .filter(method -> method.isListener()
+                            || ListenerAnnotations.isCalledByListenerOf(method.type(), method.method()))
+                    .toList();
+            if (!listeners.isEmpty()) {
+                LOG.warn(
+                        "lease.listeners doesn't apply to a child context, so {} run on every instance. To run them on the"
+                                + " leader only, move them to the parent context",
+                        listeners);
+            }
+        }
+    }
+
+    private static void requireGuarded(ApplicationContext context, String cause, String remedy) {
+        if (context instanceof ConfigurableApplicationContext configurable
+                && configurable.isActive()
+                && isUnguarded(context)) {
+            methodsOf(context)
+                    .filter(method -> method.annotation() != null
+                            || AnnotatedElementUtils.hasAnnotation(method.type(), LeaderOnly.class))
+                    .findFirst()
+                    .ifPresent(method -> {
+                        throw new LeaseConfigurationException(
+                                "The @LeaderOnly methods of " + method.type().getName()
+                                        + " would run on every instance: " + cause,
+                                remedy);
+                    });
+        }
+    }
+
+    private static Stream<LeaderOnlyMethod> methodsOf(ApplicationContext context) {
+        return context.getAutowireCapableBeanFactory() instanceof ConfigurableListableBeanFactory beans
+                ? Stream.of(beans.getBeanDefinitionNames()).flatMap(name -> methodsOf(beans, name))
+                : Stream.empty();
+    }
+
+    private static Stream<LeaderOnlyMethod> methodsOf(ConfigurableListableBeanFactory beans, String name) {
+        Object bean = beans.getSingleton(name);
+        if (beans.getBeanDefinition(name).isAbstract() || LeaderOnlyPostProcessor.isGuarded(bean)) {
+            return Stream.empty();
+        }
+        try {
+            Class<?> type = bean instanceof Advised ? AopUtils.getTargetClass(bean) : beans.getType(name, false);
+            return type == null ? Stream.empty() : LeaderOnlyMethod.allOf(type).stream();
+        } catch (CannotLoadBeanClassException | IllegalStateException | LinkageError unloadable) {
+            // The class needs a missing library.
+            return Stream.empty();
+        }
+    }
+}
