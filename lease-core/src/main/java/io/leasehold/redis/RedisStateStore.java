@@ -95,6 +95,12 @@ public final class RedisStateStore extends ConditionalStateStore {
         }
     }
 
+    /** Each renewal reads the whole state. */
+    @Override
+    protected long sizeLimit() {
+        return 64L * 1024 * 1024;
+    }
+
     @Override
     public void check() {
         try {

@@ -3,16 +3,31 @@ package io.leasehold.spring.autoconfigure;
 import io.leasehold.redis.RedisStores;
 import io.leasehold.store.LeaseConfigurationException;
 import io.lettuce.core.AbstractRedisClient;
+import io.lettuce.core.RedisCredentialsProvider;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.StaticCredentialsProvider;
 import io.lettuce.core.resource.ClientResources;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisPassword;
+import org.springframework.data.redis.connection.RedisSentinelConfiguration;
+import org.springframework.data.redis.connection.RedisSocketConfiguration;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConverters;
+import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 
 /** Where an application's connection factory connects to, and with what; the lease connects there on its own. */
 final class LeaseRedisAddress {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseRedisAddress.class);
     private static final String URI_FIELD = "redisURI";
 
     private final LettuceConnectionFactory factory;
+    private final LettuceClientConfiguration client;
 
     LeaseRedisAddress(LettuceConnectionFactory factory) {
         if (factory.isClusterAware()) {
@@ -23,6 +38,7 @@ final class LeaseRedisAddress {
                             + " lease.redis.connection-factory, or choose another store.");
         }
         this.factory = factory;
+        this.client = factory.getClientConfiguration();
     }
 
     /** With the application's TLS, sockets and names, and with threads of its own. */
@@ -33,9 +49,13 @@ final class LeaseRedisAddress {
                     "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory has not been started.",
                     "Let it start with the context, which is what it does unless early startup is turned off.");
         }
+        RedisURI uri = uri();
+        if (isDefault(uri)) {
+            requireDefaultAddress(applications);
+        }
         ClientResources resources = applications.getResources();
         return RedisStores.to(
-                uri(applications),
+                uri,
                 options,
                 applications.getOptions(),
                 ClientResources.builder()
@@ -44,27 +64,81 @@ final class LeaseRedisAddress {
                         .nettyCustomizer(resources.nettyCustomizer()));
     }
 
+    private static boolean isDefault(RedisURI uri) {
+        return "localhost".equals(uri.getHost()) && uri.getPort() == RedisURI.DEFAULT_REDIS_PORT;
+    }
+
     /**
-     * Reads the client's own address, which has no getter. The factory's getters can't replace it: they return localhost:6379
-     * for a configuration that they don't expose, and omit its user name.
+     * The factory's getters return the default address for a configuration that they don't expose. Only the client knows better,
+     * and it has no getter. Its address is not used instead, because running instances may hold the lease at the default one.
      */
-    private static RedisURI uri(AbstractRedisClient client) {
+    private static void requireDefaultAddress(AbstractRedisClient client) {
         DirectFieldAccessor fields = new DirectFieldAccessor(client);
-        if (!fields.isReadableProperty(URI_FIELD) || !(fields.getPropertyValue(URI_FIELD) instanceof RedisURI uri)) {
+        if (!fields.isReadableProperty(URI_FIELD) || !(fields.getPropertyValue(URI_FIELD) instanceof RedisURI actual)) {
+            LOG.warn(
+                    "The lease uses Redis at localhost:6379, and can't verify that the LettuceConnectionFactory connects there");
+        } else if (!isDefault(actual)) {
             throw new LeaseConfigurationException(
-                    "lease.store or lease.state.store is 'redis', and the address of the client "
-                            + client.getClass().getName() + " can't be determined.",
-                    "Use the Lettuce version that Spring Boot manages, or define the store beans with RedisStores.");
+                    "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory doesn't expose the address of its master."
+                            + " That applies to RedisStaticMasterReplicaConfiguration, createRedisConfiguration(uri) and a custom createClient().",
+                    "Create a factory with the constructor for RedisStandaloneConfiguration or RedisSentinelConfiguration, and name it in"
+                            + " lease.redis.connection-factory. Stop any instance that holds the lease at localhost:6379 first.");
         }
-        if (uri.getHost() == null
-                && uri.getSocket() == null
-                && uri.getSentinels().isEmpty()) {
-            throw new LeaseConfigurationException(
-                    "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory doesn't tell"
-                            + " which node is the master. RedisStaticMasterReplicaConfiguration and"
-                            + " spring.data.redis.masterreplica.nodes are not supported.",
-                    "Use sentinels, or set lease.redis.connection-factory to a factory that connects to the master.");
+    }
+
+    private RedisURI uri() {
+        RedisSentinelConfiguration sentinels = factory.getSentinelConfiguration();
+        RedisSocketConfiguration socket = factory.getSocketConfiguration();
+        RedisURI uri;
+        if (sentinels != null) {
+            uri = LettuceConverters.sentinelConfigurationToRedisURI(sentinels);
+            uri.getSentinels().forEach(this::secure);
+        } else if (socket != null) {
+            uri = RedisURI.Builder.socket(socket.getSocket()).build();
+            authenticate(uri, socket, socket.getUsername(), socket.getPassword());
+        } else {
+            RedisStandaloneConfiguration server = factory.getStandaloneConfiguration();
+            uri = RedisURI.create(server.getHostName(), server.getPort());
+            authenticate(uri, server, server.getUsername(), server.getPassword());
+        }
+        secure(uri);
+        uri.setDatabase(factory.getDatabase());
+        if (sentinels != null) {
+            client.getRedisCredentialsProviderFactory().ifPresent(made -> provide(uri, sentinels, made));
         }
         return uri;
+    }
+
+    private void secure(RedisURI uri) {
+        uri.setSsl(client.isUseSsl());
+        uri.setVerifyPeer(client.getVerifyMode());
+        uri.setStartTls(client.isStartTls());
+        client.getClientName().ifPresent(uri::setClientName);
+    }
+
+    private void authenticate(
+            RedisURI uri, RedisConfiguration configuration, @Nullable String user, RedisPassword password) {
+        RedisCredentialsProviderFactory made =
+                client.getRedisCredentialsProviderFactory().orElse(null);
+        if (made != null) {
+            RedisCredentialsProvider provider = made.createCredentialsProvider(configuration);
+            if (provider != null) {
+                uri.setCredentialsProvider(provider);
+            }
+        } else if (password.isPresent()) {
+            uri.setCredentialsProvider(new StaticCredentialsProvider(user, password.get()));
+        }
+    }
+
+    private static void provide(
+            RedisURI uri, RedisSentinelConfiguration sentinels, RedisCredentialsProviderFactory made) {
+        RedisCredentialsProvider provider = made.createCredentialsProvider(sentinels);
+        if (provider != null) {
+            uri.setCredentialsProvider(provider);
+        }
+        RedisCredentialsProvider ofSentinels = made.createSentinelCredentialsProvider(sentinels);
+        if (ofSentinels != null) {
+            uri.getSentinels().forEach(sentinel -> sentinel.setCredentialsProvider(ofSentinels));
+        }
     }
 }

@@ -11,7 +11,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /** Leases and states in Redis, where the application has a connection factory of Lettuce. */
@@ -26,14 +29,35 @@ final class LeaseRedisStoreAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     static RedisBackEnd leaseRedisStores(
-            LeaseRedisProperties properties, ObjectProvider<LettuceConnectionFactory> factories, BeanFactory beans) {
-        return new RedisBackEnd(properties, () -> address(properties.connectionFactory(), factories, beans));
+            LeaseRedisProperties properties,
+            ObjectProvider<LettuceConnectionFactory> factories,
+            BeanFactory beans,
+            Environment environment) {
+        return new RedisBackEnd(
+                properties, () -> address(properties.connectionFactory(), factories, beans, environment));
     }
 
     /** The factory is looked for only where a lease or a state is kept in Redis. */
     private static LeaseRedisAddress address(
-            @Nullable String name, ObjectProvider<LettuceConnectionFactory> factories, BeanFactory beans) {
-        return new LeaseRedisAddress(name != null ? named(name, beans) : only(factories));
+            @Nullable String name,
+            ObjectProvider<LettuceConnectionFactory> factories,
+            BeanFactory beans,
+            Environment environment) {
+        if (name != null) {
+            return new LeaseRedisAddress(named(name, beans));
+        }
+        requireMaster(environment);
+        return new LeaseRedisAddress(only(factories));
+    }
+
+    /** Spring Boot's factory then passes for one to a server on this host. */
+    private static void requireMaster(Environment environment) {
+        String nodes = "spring.data.redis.masterreplica.nodes";
+        if (Binder.get(environment).bind(nodes, Bindable.listOf(String.class)).isBound()) {
+            throw new LeaseConfigurationException(
+                    "The lease is kept in Redis, and " + nodes + " doesn't tell which node is the master.",
+                    "Use sentinels, or set lease.redis.connection-factory to a factory that connects to the master.");
+        }
     }
 
     private static LettuceConnectionFactory only(ObjectProvider<LettuceConnectionFactory> factories) {

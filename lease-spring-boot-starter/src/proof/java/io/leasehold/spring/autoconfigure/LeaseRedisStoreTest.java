@@ -7,7 +7,6 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.faults.Ports;
 import io.leasehold.redis.RedisServer;
-import io.leasehold.redis.RedisStores;
 import io.leasehold.spring.RedisProperties;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
@@ -18,7 +17,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -139,23 +137,6 @@ class LeaseRedisStoreTest {
                     assertThat(context.getBean(LeaseStore.class).location()).doesNotContain("secret");
                     assertThat(SERVER.command("ACL", "GETUSER", "app")).isNotBlank();
                 });
-    }
-
-    @Test
-    void aFactoryFromAUriPassesOnItsCredentials() throws Exception {
-        SERVER.command("ACL", "SETUSER", "uri", "reset", "on", ">secret", "~lease:*", "+@all");
-        LettuceConnectionFactory factory = new LettuceConnectionFactory(
-                LettuceConnectionFactory.createRedisConfiguration("redis://uri:secret@127.0.0.1:" + SERVER.port()));
-        factory.start();
-        try (RedisStores stores =
-                new LeaseRedisAddress(factory).stores(new RedisStores.Options("lease:", Duration.ofSeconds(30)))) {
-            LeaseStore store = stores.lease("orders");
-            assertThat(store.location()).contains("127.0.0.1:" + SERVER.port());
-            store.check();
-            assertThat(SERVER.command("CLIENT", "LIST")).contains("user=uri");
-        } finally {
-            factory.destroy();
-        }
     }
 
     @Test

@@ -28,7 +28,7 @@ class LeaseRedisAddressTest {
 
     @ParameterizedTest
     @CsvSource({
-        "redis://app:secret@redis.invalid:7000/3, redis://redis.invalid:7000/3",
+        "redis://localhost:6379, redis://localhost:6379/0",
         "redis-socket:///missing/redis.sock?database=3, redis-socket:///missing/redis.sock/3",
         "redis-sentinel://redis.invalid:7000/3#main, redis-sentinel://redis.invalid:7000/main/3"
     })
@@ -46,14 +46,24 @@ class LeaseRedisAddressTest {
     }
 
     @Test
-    void aCustomClientKeepsItsAddress() {
+    void aCustomClientIsRefused() {
         LettuceConnectionFactory factory = new LettuceConnectionFactory() {
             @Override
             protected AbstractRedisClient createClient() {
                 return RedisClient.create("redis://redis.invalid:7000/3");
             }
         };
-        assertThat(location(factory)).startsWith("redis://redis.invalid:7000/3 key ");
+        assertThatThrownBy(() -> location(factory)).hasMessageContaining("doesn't expose the address");
+    }
+
+    @Test
+    void aStandaloneConfigurationThatTheFactoryHidesIsRefused() {
+        LettuceConnectionFactory factory = new LettuceConnectionFactory(
+                LettuceConnectionFactory.createRedisConfiguration("redis://app:secret@redis.invalid:7000/3"));
+
+        assertThatThrownBy(() -> location(factory))
+                .hasMessageContaining("doesn't expose the address")
+                .hasMessageNotContaining("secret");
     }
 
     @Test
