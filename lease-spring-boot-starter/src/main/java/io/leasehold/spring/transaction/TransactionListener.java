@@ -1,6 +1,7 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -18,6 +19,8 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -101,6 +104,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
             SpringTransactions.fence(state, fencing.get());
         } else if (SpringTransactions.isWriting()) {
             fencing.get().warn(NotFenced.NO_DATABASE);
+            TransactionSynchronizationManager.registerSynchronization(new TermCheck(term));
         }
     }
 
@@ -111,6 +115,16 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
                 && transaction instanceof DefaultTransactionStatus status
                 && status.isNewSynchronization()) {
             current.beforeCommit(status);
+        }
+    }
+
+    /** Rolls a transaction back if the term of a lease without a state has ended. */
+    private record TermCheck(Lease term) implements TransactionSynchronization {
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            if (!term.isHeld()) {
+                throw new NotHolderException(term + ": cannot commit, its term is over");
+            }
         }
     }
 }

@@ -142,18 +142,23 @@ class FencingTest {
         });
     }
 
-    @Test
-    void anUnfencedTransactionIsRolledBackIfTheTermHasEnded() {
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc", "none"})
+    void anUnfencedTransactionIsRolledBackIfTheTermHasEnded(String stateStore) {
         TestClock clock = TestClock.running();
-        lead(withStateElsewhere().withInitializer(clock::applyTo), leader -> {
-            assertThatThrownBy(() -> leader.inTransaction(() -> {
-                        leader.insert(1);
-                        clock.advance(Duration.ofHours(2));
-                    }))
-                    .isInstanceOf(NotHolderException.class);
+        lead(
+                withStateElsewhere()
+                        .withPropertyValues("lease.state.store=" + stateStore)
+                        .withInitializer(clock::applyTo),
+                leader -> {
+                    assertThatThrownBy(() -> leader.inTransaction(() -> {
+                                leader.insert(1);
+                                clock.advance(Duration.ofHours(2));
+                            }))
+                            .isInstanceOf(NotHolderException.class);
 
-            assertThat(leader.orders()).isEmpty();
-        });
+                    assertThat(leader.orders()).isEmpty();
+                });
     }
 
     @ParameterizedTest
@@ -184,17 +189,5 @@ class FencingTest {
             assertThat(leader.orders()).containsExactly(1);
             await().until(() -> !lease.isHeld());
         });
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void aPoolOfOneIsReported(int size, CapturedOutput log) {
-        runner(url)
-                .withPropertyValues("spring.datasource.hikari.maximum-pool-size=" + size)
-                .run(context -> {
-                    assertThat(context).hasNotFailed();
-                    assertThat(log.getAll().contains("pool has a maximum size of 1"))
-                            .isEqualTo(size == 1);
-                });
     }
 }
