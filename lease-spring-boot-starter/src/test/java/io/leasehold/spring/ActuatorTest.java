@@ -218,6 +218,10 @@ class ActuatorTest {
             return context.getBean(LeaderLease.class);
         }
 
+        <T> T bean(Class<T> type) {
+            return context.getBean(type);
+        }
+
         HealthEndpointGroups groups() {
             return context.getBean(HealthEndpointGroups.class);
         }
