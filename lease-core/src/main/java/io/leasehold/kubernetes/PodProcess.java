@@ -38,6 +38,8 @@ final class PodProcess implements CrashDetector {
     private static final Pattern MOUNT =
             Pattern.compile("/pods/([^/ ]+)/containers/[^/ ]+/[^/ ]+ /dev/termination-log ");
 
+    private static final Pattern MOUNT_ELSEWHERE = Pattern.compile("/pods/[^/ ]+/containers/[^/ ]+/[^/ ]+ ([^ ]+) ");
+
     private static final String LINE = "leasehold process ";
     private static final Set<String> UNKNOWN = Set.of("ContainerStatusUnknown", "Unknown");
     /** What container runtimes report of a container that they have lost sight of. It may still run. */
@@ -47,6 +49,7 @@ final class PodProcess implements CrashDetector {
     private final Path root;
     private @Nullable String name;
     private String log = "";
+    private boolean warned;
     /** Whether the log says that this process may not look. */
     private volatile boolean refused;
 
@@ -62,17 +65,41 @@ final class PodProcess implements CrashDetector {
 
     @Override
     public synchronized String process() throws IOException {
-        Matcher mount = MOUNT.matcher(Files.readString(root.resolve("proc/self/mountinfo")));
+        try {
+            return register();
+        } catch (IOException e) {
+            if (!warned) {
+                warned = true;
+                LOG.warn("If this process crashes, standbys wait for the ttl. {}", e.getMessage());
+            }
+            throw e;
+        }
+    }
+
+    private String register() throws IOException {
+        String mounts = Files.readString(root.resolve("proc/self/mountinfo"));
+        Matcher mount = MOUNT.matcher(mounts);
         if (!mount.find()) {
-            throw new IOException("This process has no termination log of a kubelet");
+            Matcher elsewhere = MOUNT_ELSEWHERE.matcher(mounts);
+            throw new IOException(
+                    elsewhere.find()
+                            ? "The container's terminationMessagePath is " + elsewhere.group(1)
+                                    + ", but crash detection needs /dev/termination-log. Remove terminationMessagePath."
+                            : "The kubelet has mounted no termination log at /dev/termination-log. Check the container's"
+                                    + " terminationMessagePath and volumeMounts, or turn off lease.kubernetes.detect-crashes.");
         }
         // A process that was restored from a checkpoint has another log than the one that it remembers.
         if (name == null || !mount.group().equals(log)) {
-            log = mount.group();
             String pod =
                     Files.readString(root.resolve("proc/sys/kernel/hostname")).strip();
             String id = UUID.randomUUID().toString();
-            Files.writeString(root.resolve("dev/termination-log"), LINE + id + "\n", StandardOpenOption.APPEND);
+            try {
+                Files.writeString(root.resolve("dev/termination-log"), LINE + id + "\n", StandardOpenOption.APPEND);
+            } catch (IOException e) {
+                throw new IOException(
+                        "Can't write to /dev/termination-log (" + e + "). Make it writable for this user.", e);
+            }
+            log = mount.group();
             name = "pod:" + pod + "/" + mount.group(1) + "/" + id;
             Workers.SHARED.execute(() -> requireToBeSeen(pod, mount.group(1)));
         }

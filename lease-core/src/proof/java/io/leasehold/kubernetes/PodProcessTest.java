@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -228,7 +229,32 @@ class PodProcessTest {
     @Test
     void outsideOfAPodOrWithALogOfItsOwnAProcessHasNoName() throws Exception {
         write("proc/self/mountinfo", mount("/var/lib/kubelet/pods/" + UID + "/volumes/kubernetes.io~nfs/shared/log"));
-        assertThatThrownBy(standby::process).isInstanceOf(IOException.class);
+        assertThat(startupWarning()).contains("no termination log");
+    }
+
+    @Test
+    void aTerminationLogAtAnotherPathIsReportedOnce() throws Exception {
+        String mounts = Files.readString(root.resolve("proc/self/mountinfo"));
+        write("proc/self/mountinfo", mounts.replace("/dev/termination-log", "/tmp/message"));
+        assertThat(startupWarning()).contains("terminationMessagePath is /tmp/message", "/dev/termination-log");
+    }
+
+    @Test
+    void aTerminationLogThatCannotBeWrittenIsReportedOnce() throws Exception {
+        Files.delete(root.resolve("dev/termination-log"));
+        assertThat(startupWarning()).contains("Can't write to /dev/termination-log");
+    }
+
+    private String startupWarning() {
+        try (LogCapture log = new LogCapture(PodProcess.class)) {
+            assertThatThrownBy(standby::process).isInstanceOf(IOException.class);
+            assertThatThrownBy(standby::process).isInstanceOf(IOException.class);
+            List<String> warnings = log.warnings().stream()
+                    .filter(warning -> warning.contains("termination"))
+                    .toList();
+            assertThat(warnings).singleElement().asString().contains("standbys wait for the ttl");
+            return warnings.get(0);
+        }
     }
 
     @Test
