@@ -17,15 +17,22 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One object of the API server, by its name. Each method is one request. Safe for use by several threads. */
+/** One object of the API server, by its name. Each read and write is one request. Safe for use by several threads. */
 @SuppressWarnings("deprecation")
 final class ApiObject<T extends HasMetadata> {
     private static final Logger LOG = LoggerFactory.getLogger(ApiObject.class);
     private static final int LONGEST_REASON = 500;
+    private static final int UNPROCESSABLE = 422;
+    private static final Set<Integer> CREATE_CONFLICTS = Set.of(HttpURLConnection.HTTP_CONFLICT);
+    private static final Set<Integer> UPDATE_CONFLICTS =
+            Set.of(HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND);
+    /** A refusal by a quota, a policy or a webhook. No Role helps against those. */
+    private static final Pattern ADMISSION = Pattern.compile("exceeded quota|denied (the )?request");
 
     private final KubernetesStores api;
     private final NonNamespaceOperation<T, ?, Resource<T>> objects;
@@ -61,10 +68,7 @@ final class ApiObject<T extends HasMetadata> {
     /** The object as it was created; null where there is one already. */
     @Nullable
     T create(T object) throws LeaseStoreException {
-        return ask(
-                "create",
-                Set.of(HttpURLConnection.HTTP_CONFLICT),
-                () -> objects.resource(object).create());
+        return ask("create", CREATE_CONFLICTS, () -> objects.resource(object).create());
     }
 
     /**
@@ -73,20 +77,19 @@ final class ApiObject<T extends HasMetadata> {
      */
     @Nullable
     T replace(T object) throws LeaseStoreException {
-        return ask(
-                "update",
-                Set.of(HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND),
-                () -> objects.resource(object).update());
+        return ask("update", UPDATE_CONFLICTS, () -> objects.resource(object).update());
     }
 
     /**
-     * Asks whether the account may do what a lease needs, and writes nothing. One that may not create is enough where the
-     * object is there.
+     * Checks that the object can be read and written, and writes nothing. The verb create is needed only if it is missing.
      *
-     * @throws LeaseConfigurationException when it is sure that it may not
-     * @throws LeaseStoreException when the API server cannot be asked
+     * @param blank a new object of this kind
+     * @return the stored object, or null
+     * @throws LeaseConfigurationException if the account lacks a verb
+     * @throws LeaseStoreException if the API server can't be reached, or would refuse the write for another reason
      */
-    void requirePermissions() throws LeaseStoreException {
+    @Nullable
+    T check(T blank) throws LeaseStoreException {
         T found;
         try {
             found = get();
@@ -100,7 +103,25 @@ final class ApiObject<T extends HasMetadata> {
         if (found == null) {
             requirePermissions("", "create");
         }
-        requirePermissions(name, "update");
+        if (requirePermissions(name, "update")) {
+            dryRun(found, blank);
+        }
+        return found;
+    }
+
+    /** An access review knows nothing of missing namespaces, quotas and admission policies. */
+    private void dryRun(@Nullable T found, T blank) throws LeaseStoreException {
+        if (found == null) {
+            ask(
+                    "create",
+                    CREATE_CONFLICTS,
+                    () -> objects.resource(blank).dryRun().create());
+        } else {
+            ask(
+                    "update",
+                    UPDATE_CONFLICTS,
+                    () -> objects.resource(found).dryRun().update());
+        }
     }
 
     /**
@@ -117,21 +138,27 @@ final class ApiObject<T extends HasMetadata> {
         }
     }
 
-    /** A server that cannot say what is allowed is taken at its word later. */
-    private void requirePermissions(String object, String... verbs) {
+    /**
+     * Throws if an access review denies a verb. A review that fails denies nothing.
+     *
+     * @return false if the server doesn't understand access reviews. fabric8's mock server doesn't, and it stores dry runs
+     */
+    private boolean requirePermissions(String object, String... verbs) {
         for (String verb : verbs) {
             SubjectAccessReviewStatus answer;
             try {
                 answer = review(verb, object);
             } catch (LeaseStoreException e) {
                 LOG.debug("It is not known whether the account may {} {}", verb, resource(), e);
-                return;
+                return !(e.getCause() instanceof KubernetesClientException failure
+                        && failure.getCode() == UNPROCESSABLE);
             }
             if (answer != null && answer.getEvaluationError() == null && Boolean.FALSE.equals(answer.getAllowed())) {
                 String reason = answer.getReason() == null ? "" : " " + answer.getReason();
                 throw new UnsuitableStoreException(describe(verb) + " is not allowed." + reason, advice(verb), null);
             }
         }
+        return true;
     }
 
     /** Creating is asked about without a name, as the API server does. */
@@ -201,6 +228,10 @@ final class ApiObject<T extends HasMetadata> {
             return what
                     + " is not possible (HTTP 403): the namespace is being deleted. Use another one, or create it again"
                     + " once it is gone.";
+        }
+        if (ADMISSION.matcher(reason(failure)).find()) {
+            return what + " is refused by a quota or an admission policy (HTTP " + failure.getCode() + ")."
+                    + reason(failure);
         }
         return switch (failure.getCode()) {
             case HttpURLConnection.HTTP_FORBIDDEN ->

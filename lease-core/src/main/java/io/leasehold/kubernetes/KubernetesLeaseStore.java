@@ -55,7 +55,7 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
 
     @Override
     public void check() throws LeaseStoreException {
-        object.requirePermissions();
+        object.check(blank());
     }
 
     @Override
@@ -96,13 +96,16 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
         if (before != null) {
             return object.replace(LeaseObjects.write(before, next));
         }
-        Lease entirelyNew = new LeaseBuilder()
+        return object.create(LeaseObjects.write(blank(), next));
+    }
+
+    private Lease blank() {
+        return new LeaseBuilder()
                 .withNewMetadata()
                 .withName(name)
                 .withNamespace(api.namespace())
                 .endMetadata()
                 .build();
-        return object.create(LeaseObjects.write(entirelyNew, next));
     }
 
     private Look look() throws LeaseStoreException {

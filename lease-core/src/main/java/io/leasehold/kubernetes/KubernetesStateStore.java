@@ -60,11 +60,30 @@ public final class KubernetesStateStore extends ConditionalStateStore {
 
     @Override
     public void check() {
+        ConfigMap found;
         try {
-            object.requirePermissions();
+            found = object.check(blank());
         } catch (LeaseStoreException e) {
             throw failure(e);
         }
+        if (found == null) {
+            return;
+        }
+        if (Boolean.TRUE.equals(found.getImmutable())) {
+            throw new StateStoreException(
+                    "The ConfigMap at " + location
+                            + " is immutable, so no leader can write the state. Create it again with the same data and without immutable.");
+        }
+        StateRecord unused = parse(found);
+    }
+
+    private ConfigMap blank() {
+        return new ConfigMapBuilder()
+                .withNewMetadata()
+                .withName(name)
+                .withNamespace(api.namespace())
+                .endMetadata()
+                .build();
     }
 
     @Override
@@ -95,13 +114,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
     }
 
     private @Nullable ConfigMap send(@Nullable ConfigMap before, String text, boolean opens) {
-        ConfigMapBuilder builder = before != null
-                ? new ConfigMapBuilder(before)
-                : new ConfigMapBuilder()
-                        .withNewMetadata()
-                        .withName(name)
-                        .withNamespace(api.namespace())
-                        .endMetadata();
+        ConfigMapBuilder builder = new ConfigMapBuilder(before != null ? before : blank());
         ConfigMap next = builder.addToData(KEY, text).build();
         requireSmallEnough(next, before, opens);
         try {

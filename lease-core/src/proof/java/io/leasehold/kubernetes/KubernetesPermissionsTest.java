@@ -151,6 +151,16 @@ class KubernetesPermissionsTest {
     }
 
     @Test
+    void aRefusedWriteIsFoundWithoutAnAccessReview() {
+        api.fault(KubernetesPermissionsTest::isReview, MockApiServer.status(500, "broken"));
+        api.fault(
+                request -> request.path().contains("dryRun=All"),
+                MockApiServer.status(400, "admission webhook labels denied the request: no team"));
+
+        assertThatThrownBy(api.lease(name)::check).hasMessageContainingAll("admission policy", "no team");
+    }
+
+    @Test
     void theCheckWritesNothing() {
         assertThatCode(api.lease(name)::check).doesNotThrowAnyException();
         assertThatCode(api.state(name)::check).doesNotThrowAnyException();
