@@ -169,6 +169,9 @@ final class Holding {
         if (state == null) {
             return true;
         }
+        if (state.replacement().writesBeforeRelease()) {
+            return false;
+        }
         if (lastVerification == 0) {
             lastVerification = state.writer().verify();
         }

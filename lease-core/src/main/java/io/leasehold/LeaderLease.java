@@ -265,6 +265,28 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
+     * Replaces the whole state, for example with a backup. The term ends with {@link SurrenderReason#STATE_CHANGED}: the
+     * listeners stop their work, the entries are written as the term's last commit, and the lease is released. The next term
+     * begins with these entries, in this process or another. Blocks until they are durable or the term is over, so the leader's
+     * own work must not call it. Fails like a commit of {@link LeaderState}, and joins no transaction.
+     *
+     * <p>Not guaranteed: that a thread which no listener stops leaves the entries alone in the next term. Give such a thread
+     * {@link Lease#state()}.
+     *
+     * @param entries the new state
+     * @throws NotHolderException if this process doesn't lead, the term is already ending, or the work doesn't stop before the
+     *     deadline; nothing was written
+     * @throws IllegalStateException if the lease has no state store
+     */
+    public void replaceState(Map<String, String> entries) {
+        TermState state = requireCurrent().termState();
+        if (state == null) {
+            throw new IllegalStateException("Lease " + settings.name() + " has no state store");
+        }
+        state.replace(entries);
+    }
+
+    /**
      * How this process stands. Costs no I/O.
      *
      * @return a snapshot

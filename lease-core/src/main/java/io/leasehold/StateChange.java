@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** What one commit sets and removes. Immutable. */
-record StateChange(Map<String, String> entries, Set<String> removals) {
+record StateChange(Map<String, String> entries, Set<String> removals, boolean replacesAll) {
 
     /** A change that can be written. */
     StateChange {
@@ -24,7 +24,14 @@ record StateChange(Map<String, String> entries, Set<String> removals) {
         });
     }
 
+    StateChange(Map<String, String> entries, Set<String> removals) {
+        this(entries, removals, false);
+    }
+
     void applyTo(Map<String, String> state) {
+        if (replacesAll) {
+            state.clear();
+        }
         removals.forEach(state::remove);
         state.putAll(entries);
     }

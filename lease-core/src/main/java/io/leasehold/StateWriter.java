@@ -45,6 +45,7 @@ final class StateWriter {
     private final Consumer<StateFenceException> onFenced;
     private final Runnable onVerified;
     private final Deque<Commit> waiting = new ArrayDeque<>();
+    private volatile boolean replaced;
     private boolean writing;
     private long verificationsAsked;
     private long verificationsDone;
@@ -72,6 +73,8 @@ final class StateWriter {
         Commit commit = new Commit(change, new CompletableFuture<>());
         requireHeld("commit");
         synchronized (waiting) {
+            requireNotReplaced();
+            replaced = change.replacesAll();
             waiting.add(commit);
         }
         await(commit);
@@ -319,6 +322,13 @@ final class StateWriter {
     void requireHeld(String what) {
         if (!lease.isHeld()) {
             throw notHeld(what);
+        }
+    }
+
+    /** Threads that no listener stops could otherwise overwrite a replacement before the term ends. */
+    void requireNotReplaced() {
+        if (replaced) {
+            throw new NotHolderException(lease + ": cannot commit, because the state was replaced; the term ends");
         }
     }
 

@@ -29,6 +29,7 @@ final class TermState implements LeaderState, Transactions.TermState {
     private final Lease lease;
     private final StateSession session;
     private final StateWriter writer;
+    private final StateReplacement replacement;
     private final Transactions transactions;
     private final LeaseCounters counters;
     private final StateSizeLimit size;
@@ -41,6 +42,7 @@ final class TermState implements LeaderState, Transactions.TermState {
         this.lease = lease;
         this.session = session;
         this.writer = writer;
+        this.replacement = new StateReplacement(lease, writer);
         this.transactions = transactions;
         this.counters = counters;
         this.size = new StateSizeLimit(lease.name(), session);
@@ -49,6 +51,15 @@ final class TermState implements LeaderState, Transactions.TermState {
     /** Writes and verifies. */
     StateWriter writer() {
         return writer;
+    }
+
+    /** See {@link LeaderLease#replaceState}. */
+    void replace(Map<String, String> entries) {
+        replacement.run(new StateChange(entries, Set.of(), true));
+    }
+
+    StateReplacement replacement() {
+        return replacement;
     }
 
     /** The newest write that was acknowledged. */
@@ -174,6 +185,7 @@ final class TermState implements LeaderState, Transactions.TermState {
                     onlyFence
                             ? null
                             : before -> {
+                                writer.requireNotReplaced();
                                 Map<String, String> next = new HashMap<>(before);
                                 change.applyTo(next);
                                 return next;
