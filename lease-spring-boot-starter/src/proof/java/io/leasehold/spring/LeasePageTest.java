@@ -9,6 +9,8 @@ import io.leasehold.spring.ActuatorTest.Application;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import jakarta.servlet.Filter;
+import jakarta.servlet.http.HttpServletResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -152,6 +154,46 @@ class LeasePageTest {
             browser.open("http://localhost:" + leader.port() + "/actuator/lease/ui");
             await().untilAsserted(() -> assertThat(browser.text()).contains("orders is led by " + HOSTILE));
             assertThat(browser.run("return document.images.length").asInt()).isZero();
+        }
+    }
+
+    @Test
+    void thePageWorksUnderAStrictContentSecurityPolicy() throws Exception {
+        remember();
+        try (Browser browser = new Browser(directory);
+                Application leader =
+                        start("host-1", "lease.ttl=1h", "spring.main.sources=" + StrictHeaders.class.getName())) {
+            browser.open("http://localhost:" + leader.port() + "/actuator/lease/ui");
+            assertThat(violations(browser)).isEmpty();
+            String first = await().until(browser::text, text -> text.contains("orders is led by host-1"));
+            await().until(() -> !browser.text().equals(first));
+
+            assertThat(browser.run("return getComputedStyle(document.querySelector('.strip span')).backgroundColor")
+                            .asString())
+                    .as("set by the script and the style sheet together")
+                    .startsWith("rgb(");
+            assertThat(violations(browser)).isEmpty();
+        }
+    }
+
+    private static String violations(Browser browser) {
+        return browser.run("""
+                const observer = new ReportingObserver(() => {}, {types: ['csp-violation'], buffered: true});
+                observer.observe();
+                return observer.takeRecords().map(report => report.body.effectiveDirective).join();
+                """).asString();
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class StrictHeaders extends Listeners {
+        @Bean
+        Filter strictHeadersFilter() {
+            return (request, response, chain) -> {
+                HttpServletResponse http = (HttpServletResponse) response;
+                http.setHeader("Content-Security-Policy", "default-src 'self'");
+                http.setHeader("X-Content-Type-Options", "nosniff");
+                chain.doFilter(request, response);
+            };
         }
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ActuatorTest.Application;
+import io.leasehold.state.LeaderState;
 import io.leasehold.store.LeaseStore;
 import java.io.IOException;
 import java.net.URI;
@@ -21,8 +22,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.json.JsonParserFactory;
 
 /** What operators see of the lease and can do to it over HTTP. */
@@ -120,12 +125,17 @@ class LeaseEndpointTest {
             assertThat(page.headers().firstValue("Content-Type")).hasValue("text/html;charset=UTF-8");
             assertThat(page.body()).startsWith("<!doctype html>");
             assertThat(lease(first)).containsEntry("name", "orders");
+            second.lease().rest(Duration.ofHours(1));
             assertThat(post(first, "/leasestate/orders", "{\"last\":\"17\"}").body())
                     .isEqualTo("{\"last\":\"17\"}");
             assertThat(first.get("/leasestate/orders").body()).isEqualTo("{\"last\":\"17\"}");
+            second.lease().rest(Duration.ZERO);
+            assertThat(first.get("/lease/ui?file=js").headers().firstValue("Content-Type"))
+                    .hasValue("text/javascript;charset=UTF-8");
+            assertThat(first.get("/lease/ui?file=other").statusCode()).isEqualTo(404);
             assertThat(first.get("/lease/other").statusCode()).isEqualTo(404);
             assertThat(post(first, "/lease/orders", "{\"rest\":\"1h\"}").body())
-                    .contains(second.lease().status().holder() + " leads with epoch 2. This instance rests for 1h");
+                    .contains(second.lease().status().holder() + " leads with epoch 3. This instance rests for 1h");
         }
     }
 
@@ -194,6 +204,7 @@ class LeaseEndpointTest {
         String stateIn = "lease.state.path=" + directory.resolve("state");
         try (Application leader = leading(STATE_WRITABLE, stateIn);
                 Application standby = standby(STATE_WRITABLE, stateIn)) {
+            standby.lease().rest(Duration.ofHours(1));
             leader.lease().state().commit(Map.of("last", "17", "file", "a\"b"));
             String exported = leader.get("/leasestate/orders").body();
             assertThat(exported).isEqualTo("{\"file\":\"a\\\"b\",\"last\":\"17\"}");
@@ -211,6 +222,10 @@ class LeaseEndpointTest {
             }
             assertThat(leader.lease().state().entries()).hasSize(2);
 
+            await().until(() -> leader.lease()
+                    .status()
+                    .holder()
+                    .equals(standby.lease().status().currentHolder()));
             for (HttpResponse<String> refused :
                     List.of(standby.get("/leasestate/orders"), post(standby, "/leasestate/orders", "{}"))) {
                 assertThat(refused.statusCode()).isEqualTo(409);
@@ -218,6 +233,73 @@ class LeaseEndpointTest {
                         .contains("This instance doesn't lead")
                         .contains(leader.lease().status().holder());
             }
+        }
+    }
+
+    @Test
+    void anImportWinsAgainstAJobThatHasReadTheOldCheckpoint() throws Exception {
+        try (Application leader = leading(
+                STATE_WRITABLE,
+                "lease.state.path=" + directory.resolve("state"),
+                "lease.drain-timeout=10m",
+                "spring.main.sources=" + Job.class.getName())) {
+            LeaderState state = leader.lease().state();
+            state.commit("last", "100");
+            FutureTask<HttpResponse<String>> imported =
+                    new FutureTask<>(() -> post(leader, "/leasestate/orders", "{\"last\":\"7\"}"));
+            AtomicBoolean ran = new AtomicBoolean();
+            await().until(() -> {
+                leader.bean(Job.class).run(() -> {
+                    long last = Long.parseLong(state.get("last").orElseThrow());
+                    new Thread(imported).start();
+                    await().until(() ->
+                            imported.isDone() || leader.lease().status().phase() == Phase.DRAINING);
+                    state.commit(Map.of("last", Long.toString(last + 1), "more", "x"));
+                    ran.set(true);
+                });
+                return ran.get();
+            });
+
+            assertThat(imported.get().statusCode()).isEqualTo(200);
+            assertThat(state.entries()).isEqualTo(Map.of("last", "7"));
+        }
+    }
+
+    static class Job {
+        @LeaderOnly
+        void run(Runnable work) {
+            work.run();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "servlet, spring.mvc.servlet.path=/app, /app/actuator",
+        "servlet, management.server.port=0, /actuator",
+        "servlet, management.endpoints.web.base-path=/, ''",
+        "reactive, spring.webflux.base-path=/app, /app/actuator",
+        "reactive, management.server.port=0, /actuator"
+    })
+    void aQueryParameterIsNoEntry(String type, String property, String prefix) throws Exception {
+        try (Application leader = leading(
+                STATE_WRITABLE,
+                property,
+                BootModules.only("actuate", "health", "http", "jackson", "servlet", "tomcat", "web"),
+                "spring.main.web-application-type=" + type,
+                "management.endpoints.web.path-mapping.leasestate=checkpoints",
+                "lease.state.path=" + directory.resolve("state"))) {
+            leader.lease().state().commit("last", "17");
+            String path = prefix + "/checkpoints/orders?pretty=true&last=1";
+
+            for (String empty : List.of("", "{}")) {
+                assertThat(send(leader, path, json(empty)).statusCode()).isEqualTo(400);
+            }
+            assertThat(leader.lease().state().entries()).isEqualTo(Map.of("last", "17"));
+            assertThat(leader.lease().requireEpoch()).isOne();
+
+            assertThat(send(leader, path, json("{\"last\":\"7\"}")).statusCode())
+                    .isEqualTo(200);
+            assertThat(leader.lease().state().entries()).isEqualTo(Map.of("last", "7"));
         }
     }
 
@@ -241,12 +323,13 @@ class LeaseEndpointTest {
 
     private HttpResponse<String> post(Application application, String path, String json)
             throws IOException, InterruptedException {
-        return send(
-                application,
-                "/actuator" + path,
-                HttpRequest.newBuilder()
-                        .header("Content-Type", "application/json")
-                        .POST(BodyPublishers.ofString(json)));
+        return send(application, "/actuator" + path, json(json));
+    }
+
+    private static HttpRequest.Builder json(String body) {
+        return HttpRequest.newBuilder()
+                .header("Content-Type", "application/json")
+                .POST(BodyPublishers.ofString(body));
     }
 
     private HttpResponse<String> send(Application application, String path, HttpRequest.Builder request)

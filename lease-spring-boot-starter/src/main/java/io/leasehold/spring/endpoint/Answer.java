@@ -19,8 +19,11 @@ record Answer(String message, @Nullable Leader leader) {
 
     /** Another instance has to be asked. */
     static WebEndpointResponse<Answer> notLeading(LeaderLease lease) {
-        return new WebEndpointResponse<>(
-                new Answer("This instance doesn't lead. Ask the leader", LeaseView.leader(lease.status())), CONFLICT);
+        return conflict("This instance doesn't lead. Ask the leader", lease);
+    }
+
+    static WebEndpointResponse<Answer> conflict(String message, LeaderLease lease) {
+        return new WebEndpointResponse<>(new Answer(message, LeaseView.leader(lease.status())), CONFLICT);
     }
 
     static WebEndpointResponse<Answer> refused(int status, String message) {

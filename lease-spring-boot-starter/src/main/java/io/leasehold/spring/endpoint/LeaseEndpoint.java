@@ -21,6 +21,7 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.Resource;
+import org.springframework.util.MimeType;
 
 /**
  * Shows the leases of the application as JSON, and live on a page. With {@code management.endpoint.lease.access=unrestricted}
@@ -32,6 +33,10 @@ final class LeaseEndpoint {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
 
     private static final long LOOK_AGAIN_MS = 20;
+
+    /** The media types of the page's files, by extension. */
+    private static final Map<String, String> PAGE_FILES =
+            Map.of("html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
 
     private final List<LeaderLifecycle> lifecycles;
     private final @Nullable LeaseInstances instances;
@@ -62,11 +67,20 @@ final class LeaseEndpoint {
                 partitioned.stream().collect(Collectors.toMap(Partitions::name, PartitionsView::of)));
     }
 
-    /** A page beside the JSON, which it reads. */
+    /**
+     * A page beside the JSON, which it reads. Nothing is inline, because a content security policy may forbid that. All files
+     * have the page's path, so the same access rules and proxy routes apply to them.
+     */
     @ReadOperation(produces = "text/html;charset=UTF-8")
-    @Nullable
-    Resource page(@Selector String view) {
-        return view.equals("ui") ? new ClassPathResource("lease.html", LeaseEndpoint.class) : null;
+    WebEndpointResponse<Resource> page(@Selector String view, @Nullable String file) {
+        String extension = file == null ? "html" : file;
+        String type = PAGE_FILES.get(extension);
+        if (!view.equals("ui") || type == null) {
+            return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
+        }
+        return new WebEndpointResponse<>(
+                new ClassPathResource("lease." + extension, LeaseEndpoint.class),
+                MimeType.valueOf(type + ";charset=UTF-8"));
     }
 
     /**
@@ -100,7 +114,7 @@ final class LeaseEndpoint {
         return Answer.of((epoch == 0 ? "This instance didn't lead" : awaitSuccessor(lease, epoch)) + rests, lease);
     }
 
-    private static String awaitSuccessor(LeaderLease lease, long epoch) throws InterruptedException {
+    static String awaitSuccessor(LeaderLease lease, long epoch) throws InterruptedException {
         long begunNs = System.nanoTime();
         while (System.nanoTime() - begunNs < LONGEST_WAIT.toNanos()) {
             Leader next = LeaseView.leader(lease.status());

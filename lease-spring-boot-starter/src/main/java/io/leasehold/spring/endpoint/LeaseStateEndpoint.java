@@ -1,17 +1,16 @@
 package io.leasehold.spring.endpoint;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -64,27 +63,35 @@ final class LeaseStateEndpoint {
     /** The entries alone, as they can be posted again. */
     @ReadOperation
     WebEndpointResponse<?> read(@Selector String nameOfTheLease) {
-        return ask(nameOfTheLease, state -> new TreeMap<>(state.entries()));
+        LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
+        return lease == null ? Answer.unknown(nameOfTheLease) : ask(lease, state -> new TreeMap<>(state.entries()));
     }
 
-    /** Replaces all entries in one commit, and returns them. */
+    /** Replaces all entries, which ends the term. Waits for the next leader, and returns the entries that it begins with. */
     @WriteOperation
-    WebEndpointResponse<?> write(@Selector String nameOfTheLease, Posted posted) {
-        return ask(nameOfTheLease, state -> {
-            Set<String> removals = new HashSet<>(state.entries().keySet());
-            if (posted.entries().isEmpty()) {
-                // A file that curl can't find looks like this.
-                throw new IllegalArgumentException("Nothing was posted, so the state is left as it is");
-            }
-            removals.removeAll(posted.entries().keySet());
-            state.commit(posted.entries(), removals);
-            return new TreeMap<>(state.entries());
-        });
-    }
-
-    private WebEndpointResponse<?> ask(String name, Function<LeaderState, Map<String, String>> question) {
-        LeaderLease lease = LeaseEndpoint.find(lifecycles, name);
-        return lease == null ? Answer.unknown(name) : ask(lease, question);
+    WebEndpointResponse<?> write(@Selector String nameOfTheLease, Posted posted) throws InterruptedException {
+        LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
+        if (lease == null) {
+            return Answer.unknown(nameOfTheLease);
+        }
+        Lease term = lease.current().orElse(null);
+        if (term == null) {
+            return Answer.notLeading(lease);
+        }
+        if (posted.entries().isEmpty()) {
+            // A file that curl can't find looks like this.
+            return Answer.refused(
+                    WebEndpointResponse.STATUS_BAD_REQUEST, "Nothing was posted, so the state is left as it is");
+        }
+        try {
+            lease.replaceState(posted.entries());
+        } catch (NotHolderException | StateFenceException e) {
+            return Answer.conflict(String.valueOf(e.getMessage()), lease);
+        } catch (StateStoreException | IllegalStateException | IllegalArgumentException e) {
+            return failed(e);
+        }
+        String unused = LeaseEndpoint.awaitSuccessor(lease, term.epoch());
+        return new WebEndpointResponse<>(new TreeMap<>(posted.entries()));
     }
 
     private static WebEndpointResponse<?> ask(LeaderLease lease, Function<LeaderState, ?> question) {
@@ -92,11 +99,16 @@ final class LeaseStateEndpoint {
             return new WebEndpointResponse<>(question.apply(lease.state()));
         } catch (NotHolderException | StateFenceException e) {
             return Answer.notLeading(lease);
-        } catch (StateStoreException e) {
-            return Answer.refused(WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
-        } catch (IllegalStateException | IllegalArgumentException e) {
-            return Answer.refused(WebEndpointResponse.STATUS_BAD_REQUEST, String.valueOf(e.getMessage()));
+        } catch (StateStoreException | IllegalStateException | IllegalArgumentException e) {
+            return failed(e);
         }
+    }
+
+    private static WebEndpointResponse<Answer> failed(RuntimeException e) {
+        int status = e instanceof StateStoreException
+                ? WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE
+                : WebEndpointResponse.STATUS_BAD_REQUEST;
+        return Answer.refused(status, String.valueOf(e.getMessage()));
     }
 
     /** An operation is given the posted values that it names. This one is given all. */

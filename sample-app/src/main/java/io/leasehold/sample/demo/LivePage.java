@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** The page of the lease, at one address for the whole run: it shows what any replica that answers says. */
@@ -23,28 +24,37 @@ final class LivePage {
     private static final Duration PATIENCE = Duration.ofSeconds(1);
     private static final int OK = 200;
     private static final int UNAVAILABLE = 503;
+    private static final Map<String, String> TYPES =
+            Map.of("html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
 
     private final HttpClient client =
             HttpClient.newBuilder().connectTimeout(PATIENCE).build();
     private final HttpServer server;
-    private final byte[] page;
     /** The one that answered last comes first. */
     private final Deque<URI> replicas;
 
     /** Serves the page as long as this process lives. */
     LivePage(List<URI> replicas) throws IOException {
         this.replicas = new ArrayDeque<>(replicas);
-        try (InputStream html = LeaderLifecycle.class.getResourceAsStream("endpoint/lease.html")) {
-            this.page = Objects.requireNonNull(html).readAllBytes();
-        }
         this.server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/lease", exchange -> answer(exchange, "application/json", ask()));
-        server.createContext("/lease/ui", exchange -> answer(exchange, "text/html;charset=UTF-8", page));
+        server.createContext("/lease/ui", LivePage::serveFile);
         server.start();
     }
 
     String url() {
         return "http://127.0.0.1:" + server.getAddress().getPort() + "/lease/ui";
+    }
+
+    private static void serveFile(HttpExchange exchange) throws IOException {
+        String requested = String.valueOf(exchange.getRequestURI().getQuery()).replace("file=", "");
+        String extension = TYPES.containsKey(requested) ? requested : "html";
+        try (InputStream file = LeaderLifecycle.class.getResourceAsStream("endpoint/lease." + extension)) {
+            answer(
+                    exchange,
+                    TYPES.get(extension) + ";charset=UTF-8",
+                    Objects.requireNonNull(file).readAllBytes());
+        }
     }
 
     private static void answer(HttpExchange exchange, String type, byte[] body) throws IOException {

@@ -1,0 +1,221 @@
+'use strict';
+const json = location.pathname.replace(/\/ui\/?$/, '');
+const colours = ['#2c6a93', '#a5552a', '#3f7449', '#7c5494', '#82691c', '#54647f'];
+const holders = new Map();
+const main = document.querySelector('main');
+const silence = document.querySelector('[role=alert]');
+const told = document.querySelector('[role=status]');
+let answered = null;
+
+/** An element with texts and elements in it. Nothing that was read is ever taken for HTML. */
+function el(tag, className, ...content) {
+  const element = document.createElement(tag);
+  element.className = className;
+  element.append(...content);
+  return element;
+}
+
+/** An id without the part that is new for each start. */
+const short = holder => holder.replace(/-[0-9a-f]{12}$/, '');
+
+/** An element in the colour of an instance. */
+function of(holder, element) {
+  const name = short(holder);
+  if (!holders.has(name)) holders.set(name, colours[holders.size % colours.length]);
+  element.style.setProperty('--holder', holders.get(name));
+  element.title = holder;
+  return element;
+}
+
+function time(ms) {
+  const s = Math.max(0, Math.floor(ms / 1000));
+  if (s < 60) return `${s} s`;
+  if (s < 3600) return `${Math.floor(s / 60)} min`;
+  if (s < 86400) return `${Math.floor(s / 3600)} h ${Math.floor(s / 60) % 60} min`;
+  return `${Math.floor(s / 86400)} d ${Math.floor(s / 3600) % 24} h`;
+}
+
+function clock(instant) {
+  const date = new Date(instant);
+  const today = date.toDateString() === new Date().toDateString();
+  return date.toLocaleString([], today ? {timeStyle: 'medium'} : {month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit'});
+}
+
+function headline({name, leader}, now) {
+  if (!leader) return [el('h2', 'bad', 'Nobody leads ', el('b', '', name))];
+  const since = leader.since ? `, for ${time(now - Date.parse(leader.since))}` : '';
+  return [
+    el('h2', '', name, ' is led by ', of(leader.holder, el('b', '', short(leader.holder)))),
+    el('p', 'since', `epoch ${leader.epoch}${since}`)
+  ];
+}
+
+function fact(name, value, more, isBad) {
+  return el('div', '', el('h3', '', name), el('p', isBad ? 'big bad' : 'big', value), el('p', '', el('small', '', more)));
+}
+
+function instance({instance}, now) {
+  const {role, steppingDown, readable, confirmed, leadsUntil, restsUntil} = instance;
+  const does = steppingDown ? 'steps down' : {leader: 'leads', standby: 'stands by'}[role] ?? 'is not in the election';
+  const more = restsUntil ? `Rests for ${time(Date.parse(restsUntil) - now)}`
+    : confirmed ? `Renewed ${time(now - Date.parse(confirmed))} ago, ${time(Date.parse(leadsUntil) - now)} left`
+    : readable ? 'Reads the lease' : "Can't read the lease";
+  return fact('This instance', `${short(instance.holder)} ${does}`, more, !readable);
+}
+
+function listeners({instance, listeners}) {
+  const {running, stopped, inFlight, stage} = listeners;
+  const all = running.length + stopped.length;
+  const leads = instance.role === 'leader';
+  const value = all === 0 ? 'None' : leads ? `${running.length} of ${all} run` : `0 of ${all} run`;
+  const names = leads && stopped.length ? `Not running: ${stopped.join(', ')}` : [...running, ...stopped].join(', ');
+  const more = [names, inFlight ? `messages and calls in progress: ${inFlight}` : ''].filter(Boolean).join('; ');
+  return fact('Listener containers', value, more,
+    leads ? stage === 'started' && stopped.length : running.length);
+}
+
+function count(name, number) {
+  return fact(name, String(number), 'By this instance, since its start', number);
+}
+
+function renewals({unconfirmedRenewals, unconfirmedStreak}) {
+  const streak = unconfirmedStreak ? `; now ${unconfirmedStreak} in a row` : '';
+  return fact('Unconfirmed renewals', String(unconfirmedRenewals), `By this instance, since its start${streak}`, unconfirmedRenewals);
+}
+
+/** Who could take over, if the instances know each other. */
+function others({instances}) {
+  if (!instances) return [];
+  const others = Object.entries(instances).filter(([, stands]) => stands !== 'leads');
+  if (!others.length) return [el('p', 'others bad', 'No other instance could take over')];
+  const list = el('ul', 'others', ...others.map(([holder, stands]) => el('li', '',
+    of(holder, el('span', 'who', short(holder))), ' ',
+    el('span', {ready: 'good', rests: ''}[stands] ?? 'bad', stands === 'ready' ? 'is ready to take over' : stands))));
+  list.ariaLabel = 'Other instances';
+  return [list];
+}
+
+/** The terms from the first to the last, as wide as they are long, with the times when nobody led. */
+function strip(terms, now) {
+  const strip = el('div', 'strip');
+  strip.ariaHidden = 'true';
+  const add = (part, from, to) => {
+    part.style.flexGrow = Math.max(1, to - from);
+    strip.append(part);
+  };
+  terms.forEach((term, i) => {
+    const begun = Date.parse(term.begun);
+    const before = i ? Date.parse(terms[i - 1].ended) : begun;
+    if (begun - before >= 1000) {
+      const gap = el('span', 'gap');
+      gap.title = `Nobody led for ${time(begun - before)}`;
+      add(gap, before, begun);
+    }
+    const part = el('span', '', el('b', '', short(term.holder), el('small', '', `epoch ${term.epoch}`)));
+    add(of(term.holder, part), begun, term.ended ? Date.parse(term.ended) : now);
+  });
+  return strip;
+}
+
+function terms(terms, now) {
+  return el('ol', 'terms', ...terms.toReversed().map(({holder, epoch, begun, ended, reason}) => el('li', '',
+    of(holder, el('span', 'who', short(holder))),
+    el('span', '', `epoch ${epoch}`),
+    el('span', '', `${ended ? '' : 'for '}${time((ended ? Date.parse(ended) : now) - Date.parse(begun))}`),
+    el('span', '', `from ${clock(begun)}`),
+    el('span', '', ended ? reason : 'leads'))));
+}
+
+function article(lease, now) {
+  const failures = [lease.instance.failure, lease.listeners.failure].filter(Boolean);
+  return el('article', '',
+    ...headline(lease, now),
+    ...others(lease),
+    ...failures.map(failure => el('p', 'note', failure)),
+    ...lease.terms.length ? [strip(lease.terms, now)] : [],
+    el('section', 'facts', instance(lease, now), listeners(lease),
+      renewals(lease), count('Refused commits', lease.refusedCommits)),
+    ...lease.terms.length ? [el('h3', '', 'The last terms'), terms(lease.terms, now)] : [],
+    el('p', 'place', `Kept in ${lease.location}`));
+}
+
+const some = (count, what) => `${count} ${what}${count === 1 ? '' : 's'}`;
+
+/** Who works on which partitions. */
+function shares(name, {total, held, share, free, moved, failure, instances, ...counts}) {
+  const all = Object.entries(instances);
+  const strip = el('div', 'strip', ...all.map(([id, numbers]) => {
+    const part = of(id, el('span', '', el('b', '', short(id), el('small', '', some(numbers.length, 'partition')))));
+    part.style.flexGrow = numbers.length;
+    return part;
+  }));
+  if (free) {
+    const gap = el('span', 'gap');
+    gap.style.flexGrow = free;
+    gap.title = `${some(free, 'partition')} without an instance`;
+    strip.append(gap);
+  }
+  strip.ariaHidden = 'true';
+  return el('article', '',
+    el('h2', free === total ? 'bad' : '', free === total ? 'Nobody works on ' : '', el('b', '', name)),
+    el('p', 'since', `${some(total, 'partition')} on ${some(all.length, 'instance')}`),
+    ...failure ? [el('p', 'note', failure)] : [],
+    strip,
+    el('section', 'facts',
+      fact('This instance', `works on ${held}`, `Its share is ${share}`),
+      fact('Partitions without an instance', String(free), free ? 'They are taken over soon' : '', free),
+      fact('Partitions given away', String(moved), 'By this instance, since its start'),
+      renewals(counts)),
+    el('ul', 'terms shares', ...all.map(([id, numbers]) => el('li', '',
+      of(id, el('span', 'who', short(id))),
+      el('span', '', numbers.length ? `Partitions ${numbers.join(', ')}` : 'No partitions')))));
+}
+
+/** Changes only what differs, so that a selected text stays selected. */
+function patch(old, next) {
+  if (old.isEqualNode(next)) return;
+  if (old.childNodes.length !== next.childNodes.length || !old.cloneNode().isEqualNode(next.cloneNode())) {
+    old.replaceWith(next);
+    return;
+  }
+  const parts = [...next.childNodes];
+  [...old.childNodes].forEach((part, i) => patch(part, parts[i]));
+}
+
+function show({now, leases, partitioned}) {
+  patch(main.firstElementChild, el('div', '',
+    ...leases.map(lease => article(lease, Date.parse(now))),
+    ...Object.entries(partitioned).map(([name, status]) => shares(name, status))));
+  const news = [
+    ...leases.map(({name, leader}) =>
+      leader ? `${name} is led by ${short(leader.holder)}, epoch ${leader.epoch}.` : `Nobody leads ${name}.`),
+    ...Object.entries(partitioned).map(([name, {instances}]) => `${name} is shared by ${some(Object.keys(instances).length, 'instance')}.`)
+  ].join(' ');
+  if (told.textContent !== news) told.textContent = news;
+  document.title = news;
+}
+
+/** Says so once, and not again until there was an answer. */
+function hear(problem) {
+  const note = problem && problem + (answered ? ` What you see is from ${clock(answered)}.` : '');
+  if (silence.textContent !== note) silence.textContent = note;
+  document.body.classList.toggle('silent', problem !== '');
+}
+
+async function look() {
+  try {
+    const response = await fetch(json, {headers: {Accept: 'application/json'}, signal: AbortSignal.timeout(4000)});
+    if (response.ok) {
+      show(await response.json());
+      answered = Date.now();
+      hear('');
+    } else {
+      hear(`This instance answers with status ${response.status}.`);
+    }
+  } catch {
+    hear("This instance doesn't answer any more.");
+  }
+  setTimeout(look, 1000);
+}
+
+look();
