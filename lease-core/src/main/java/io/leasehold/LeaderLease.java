@@ -116,6 +116,20 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
+     * Turns off all crash detectors, also those that are added later. This process then waits for the ttl when a leader crashes.
+     * It doesn't name itself in the lease, so other instances, of any release, wait for its ttl, too. Use it if processes or
+     * running machines are cloned. Allowed until the lease is started.
+     *
+     * @throws IllegalStateException when the lease is started
+     */
+    public synchronized void disableCrashDetection() {
+        if (isStarted()) {
+            throw new IllegalStateException("Lease " + settings.name() + " is started; disable crash detection before");
+        }
+        memory.disableCrashDetection();
+    }
+
+    /**
      * Begins to contend, and returns at once. Does nothing where it contends already. Allowed again after a close; each start
      * is another holder, with an id of its own.
      */

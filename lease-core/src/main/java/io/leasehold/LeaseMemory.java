@@ -23,6 +23,7 @@ final class LeaseMemory {
     private @Nullable Long restsUntilNs;
 
     private boolean othersFirst;
+    private boolean detectsCrashes = true;
 
     LeaseMemory(Duration ownTtl) {
         longestTtl = ownTtl;
@@ -93,6 +94,14 @@ final class LeaseMemory {
     /** Whether the process claims the lease only if nobody else does for a renew interval. */
     synchronized boolean letsOthersGoFirst() {
         return othersFirst;
+    }
+
+    synchronized void disableCrashDetection() {
+        detectsCrashes = false;
+    }
+
+    synchronized boolean detectsCrashes() {
+        return detectsCrashes;
     }
 
     synchronized void sawEpoch(long epoch) {
