@@ -18,6 +18,9 @@ final class CrashWatch {
     /** The leader that the last look showed, and when its lease was seen to change. */
     private record Leader(String process, long seenAtNs) {}
 
+    /** The reason in the last terms, which earlier releases write, too. */
+    static final String PROCESS_ENDED = "process ended";
+
     private static final Logger LOG = LoggerFactory.getLogger(CrashWatch.class);
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     /** As much as a column in a database has room for. */
@@ -39,7 +42,7 @@ final class CrashWatch {
     CrashWatch(LeaseContext context, Runnable onCrash) {
         this.context = context;
         this.onCrash = onCrash;
-        this.ownProcess = ownProcess(context.crashDetectors());
+        this.ownProcess = isEnabled() ? ownProcess(context.crashDetectors()) : "";
     }
 
     private static String ownProcess(List<CrashDetector> detectors) {
@@ -57,18 +60,43 @@ final class CrashWatch {
 
     /** What names this process to others; may be empty. */
     String ownProcess() {
-        return ownProcess;
+        return isEnabled() ? ownProcess : "";
+    }
+
+    private boolean isEnabled() {
+        return context.memory().detectsCrashes();
     }
 
     /** Watches whoever leads by this look at the lease. */
     void watch(LeaseSnapshot found, long seenAtNs) {
         LeaseRecord record = found.record();
-        String process = record == null || record.released() ? "" : record.process();
+        if (record != null && isEnabled() && declaresThisProcessDead(record.terms())) {
+            disable();
+        }
+        String process = record == null || record.released() || !isEnabled() ? "" : record.process();
         Leader before = leader;
         if (before == null || !before.process().equals(process)) {
             askAtNs = seenAtNs;
         }
         leader = process.isEmpty() || process.equals(ownProcess) ? null : new Leader(process, seenAtNs);
+    }
+
+    /** The two searches keep parsing out of an ordinary hand-over. */
+    private boolean declaresThisProcessDead(String terms) {
+        return terms.contains(PROCESS_ENDED)
+                && terms.contains(context.holder())
+                && TermHistory.read(terms).stream()
+                        .anyMatch(term -> term.holder().equals(context.holder())
+                                && term.reason().equals(PROCESS_ENDED));
+    }
+
+    private void disable() {
+        context.memory().disableCrashDetection();
+        LOG.warn(
+                "Lease {}: another instance declared this running process dead and took over, so both may have led."
+                        + " Cloned machines and restored processes cause this. Crash detection is now off for this lease"
+                        + " in this process. Set lease.detect-crashes=false on all instances",
+                context.settings().name());
     }
 
     /** A bare claim never counts: its claimant may not have looked for its predecessor, which may still lead. */
@@ -77,7 +105,8 @@ final class CrashWatch {
         return record != null
                 && record.sequence() > 0
                 && !record.process().isEmpty()
-                && record.process().equals(ended);
+                && record.process().equals(ended)
+                && isEnabled();
     }
 
     /** Begins to ask where that is due; returns nanoseconds until it is again. Never blocks. */

@@ -12,10 +12,17 @@ import java.util.regex.Pattern;
 
 /**
  * Finds out from Linux whether a process on this host has ended. It is named by the boot of the host, the PID namespace, its
- * number there and the time of its start, which no other process shares. A restored checkpoint of a process, or a copy of a
- * running virtual machine, would: see the README.
+ * number there and the time of its start. Machines restored from one snapshot share the boot id and the namespaces, so a missing
+ * process has ended only if it was seen here before. A clone's process with the same number and start time still passes for it.
  */
 final class HostProcess implements CrashDetector {
+    private enum Presence {
+        RUNNING,
+        ZOMBIE,
+        ABSENT,
+        UNKNOWN
+    }
+
     private static final Pattern NAME = Pattern.compile("host:([^/]+)/\\d+/\\d*/(\\d+)/(\\d+)");
     private static final Pattern ONE_PID_NAMESPACE = Pattern.compile("(?m)^NSpid:\\s+\\d+$");
 
@@ -28,6 +35,9 @@ final class HostProcess implements CrashDetector {
 
     /** The boot that this process began in. Leaders on other hosts are told by it without another look. */
     private volatile String ownBoot = "";
+
+    /** The last leader that was found on this kernel. */
+    private volatile String seenHere = "";
 
     /**
      * The processes that a file system shows.
@@ -47,25 +57,32 @@ final class HostProcess implements CrashDetector {
     @Override
     public boolean hasEnded(String process, boolean overdue) throws IOException {
         Matcher name = NAME.matcher(process);
-        return name.matches()
-                && name.group(1).equals(ownBoot())
-                && hasEnded(name.group(2), name.group(3))
-                && process.equals(name(name.group(2), name.group(3)));
+        if (!name.matches() || !name.group(1).equals(ownBoot())) {
+            return false;
+        }
+        Presence presence = presence(name.group(2), name.group(3));
+        if (presence == Presence.RUNNING) {
+            seenHere = process;
+        }
+        boolean ended = presence == Presence.ZOMBIE || (presence == Presence.ABSENT && process.equals(seenHere));
+        return ended && process.equals(name(name.group(2), name.group(3)));
     }
 
-    private boolean hasEnded(String pid, String startTime) throws IOException {
+    private Presence presence(String pid, String startTime) throws IOException {
         String[] stat;
         try {
             stat = stat(pid);
         } catch (NoSuchFileException e) {
             // Linux also says this if it is short of memory for a file; its listing is complete all the same.
             try (DirectoryStream<Path> found = Files.newDirectoryStream(proc, pid)) {
-                return !found.iterator().hasNext();
+                return found.iterator().hasNext() ? Presence.UNKNOWN : Presence.ABSENT;
             }
         }
+        if (!stat[START_TIME].equals(startTime)) {
+            return Presence.ABSENT;
+        }
         // A zombie's other threads may still run.
-        boolean isDeadZombie = stat[STATE].equals("Z") && stat[THREADS].equals("1");
-        return isDeadZombie || !stat[START_TIME].equals(startTime);
+        return stat[STATE].equals("Z") && stat[THREADS].equals("1") ? Presence.ZOMBIE : Presence.RUNNING;
     }
 
     private String[] stat(String pid) throws IOException {

@@ -2,6 +2,7 @@ package io.leasehold;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.file.LogCapture;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
@@ -133,5 +134,49 @@ class CrashWatchTest {
         leader.election.stepDown();
         leader.pass(RENEW);
         assertThat(questions).isEmpty();
+    }
+
+    @Test
+    void aLeaderThatWasDeclaredDeadWhileAliveTurnsTheDetectionOff() {
+        Contender clone = standbyOfALeaderThatRenewedOnce(Runnable::run);
+        ended.addAll(List.of("leader", "standby"));
+        clone.pass(SECOND.plus(RENEW));
+        assertThat(clone.isHeld()).isTrue();
+        try (LogCapture log = new LogCapture(CrashWatch.class)) {
+            leader.settle();
+            assertRunsOut(leader);
+            assertThat(log.warnings()).singleElement().asString().contains("lease.detect-crashes=false");
+        }
+        leader.pass(RENEW);
+        clone.settle();
+        assertRunsOut(clone);
+    }
+
+    @Test
+    void aLeaderThatWasReplacedAfterTheTtlKeepsTheDetectionOn() {
+        Contender second = standbyOfALeaderThatRenewedOnce(Runnable::run);
+        second.pass(TTL.plus(RENEW));
+        ended.add("standby");
+        contender("third", Runnable::run).pass(SECOND.plus(RENEW));
+        ended.add("third");
+        leader.pass(SECOND);
+        assertThat(leader.lease().epoch()).isEqualTo(4);
+    }
+
+    @Test
+    void aStandbyWithoutDetectionWaitsForTheTtl() {
+        leader.pass(RENEW);
+        ended.add("leader");
+        Contender standby = contender("standby", Runnable::run);
+        standby.memory.disableCrashDetection();
+        assertRunsOut(standby);
+        assertThat(questions).isEmpty();
+    }
+
+    @Test
+    void aLeaderWithoutDetectionIsNeverDeclaredDead() {
+        leader.memory.disableCrashDetection();
+        ended.add("leader");
+        assertRunsOut(standbyOfALeaderThatRenewedOnce(Runnable::run));
     }
 }

@@ -8,6 +8,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -57,9 +58,34 @@ class HostProcessTest {
                 .isEqualTo("host:" + BOOT + "/40/50/" + ProcessHandle.current().pid() + "/99");
     }
 
+    private void seeAliveAndRemove(String process) throws IOException {
+        write("7/stat", stat("R", 30, "183418"));
+        assertThat(hasEnded(process)).isFalse();
+        Files.delete(proc.resolve("7/stat"));
+        Files.delete(proc.resolve("7"));
+    }
+
     @Test
-    void aProcessThatIsNotThereHasEnded() throws Exception {
+    void aProcessThatWasSeenAndIsGoneHasEnded() throws Exception {
+        seeAliveAndRemove(LEADER);
         assertThat(hasEnded(LEADER)).isTrue();
+    }
+
+    @Test
+    void aProcessThatWasNeverSeenMayRunOnACloneOfThisMachine() throws Exception {
+        assertThat(hasEnded(LEADER)).isFalse();
+        Files.createDirectory(proc.resolve("7"));
+        assertThat(hasEnded(LEADER)).isFalse();
+        write("7/stat", stat("R", 30, "183419"));
+        assertThat(hasEnded(LEADER)).isFalse();
+        Files.move(proc.resolve("7"), proc.resolve("8"));
+        assertThat(hasEnded(LEADER)).isFalse();
+    }
+
+    @Test
+    void seeingOneLeaderIsNoEvidenceForTheNext() throws Exception {
+        seeAliveAndRemove(LEADER);
+        assertThat(hasEnded(LEADER.replace("/7/", "/8/"))).isFalse();
     }
 
     @Test
@@ -70,6 +96,7 @@ class HostProcessTest {
 
     @Test
     void anotherProcessWithItsNumberBeganLater() throws Exception {
+        seeAliveAndRemove(LEADER);
         write("7/stat", stat("R", 30, "183419"));
         assertThat(hasEnded(LEADER)).isTrue();
     }
@@ -84,6 +111,7 @@ class HostProcessTest {
 
     @Test
     void aProcessThatIsListedButCannotBeLookedAtMayBeAlive() throws Exception {
+        seeAliveAndRemove(LEADER);
         Files.createDirectory(proc.resolve("7"));
         assertThat(hasEnded(LEADER)).isFalse();
         Files.createDirectory(proc.resolve("7/stat"));
@@ -92,15 +120,18 @@ class HostProcessTest {
 
     @Test
     void nothingIsKnownOfProcessesElsewhere() throws Exception {
-        assertThat(hasEnded(LEADER.replace("0d5e", "1d5e"))).isFalse();
-        assertThat(hasEnded(LEADER.replace("/40/", "/41/"))).isFalse();
-        assertThat(hasEnded(LEADER.replace("/50/", "/51/"))).isFalse();
+        for (String elsewhere : List.of(
+                LEADER.replace("0d5e", "1d5e"), LEADER.replace("/40/", "/41/"), LEADER.replace("/50/", "/51/"))) {
+            seeAliveAndRemove(elsewhere);
+            assertThat(hasEnded(elsewhere)).isFalse();
+        }
         assertThat(hasEnded("pod:shop/orders-0/1/2")).isFalse();
         assertThat(hasEnded("")).isFalse();
     }
 
     @Test
     void whereProcessesAreHiddenNothingIsCertain() throws Exception {
+        seeAliveAndRemove(LEADER);
         write("self/mountinfo", "22 28 0:21 / /proc rw,relatime - proc proc rw,hidepid=invisible\n");
         assertThatThrownBy(() -> hasEnded(LEADER)).isInstanceOf(IOException.class);
         assertThatThrownBy(processes::process).isInstanceOf(IOException.class);
@@ -108,6 +139,7 @@ class HostProcessTest {
 
     @Test
     void theProcessesOfAnotherNamespaceSayNothing() throws Exception {
+        seeAliveAndRemove(LEADER);
         write("self/status", "Name:\tjava\nNSpid:\t4711\t12\n");
         assertThatThrownBy(() -> hasEnded(LEADER)).isInstanceOf(IOException.class);
     }

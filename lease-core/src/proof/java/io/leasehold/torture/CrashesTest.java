@@ -48,10 +48,11 @@ class CrashesTest {
         }
     }
 
-    /** Returns the leader. Crash detection ignores a claim that was never renewed. */
+    /** Returns the leader. Crash detection ignores a claim that was never renewed, and a process that it never saw. */
     private static Replica awaitRenewal(Replicas replicas) {
         Replica leader = replicas.awaitLeader();
         replicas.awaitLine(leader, HistoryEvent.CONFIRMED, System.nanoTime());
+        replicas.others(leader).forEach(standby -> standby.awaitWatching(leader));
         return leader;
     }
 

@@ -6,6 +6,8 @@ enum HistoryEvent {
     STARTED,
     /** Both clocks were asked for; the number is the wall clock in milliseconds. */
     CLOCK,
+    /** The standby has checked the process of a leader; the number is its pid. */
+    WATCHED,
     /** A claim has ended; the detail is its outcome. */
     CLAIMED,
     /** A renew has ended otherwise than confirmed; the detail is its outcome. */

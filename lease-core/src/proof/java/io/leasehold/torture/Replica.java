@@ -87,6 +87,11 @@ final class Replica {
         return all(HistoryEvent.OVER).anyMatch(line -> line.epoch() >= epoch);
     }
 
+    void awaitWatching(Replica leader) {
+        Torture.await(name + " watches " + leader.name)
+                .until(() -> all(HistoryEvent.WATCHED).anyMatch(line -> line.number() == leader.process.pid()));
+    }
+
     void awaitOver(long epoch) {
         Torture.await("epoch " + epoch + " of " + name + " is over").until(() -> isOver(epoch));
     }

@@ -41,6 +41,7 @@ final class ReplicaProgram {
             EventWork work = new EventWork(history, watch);
             lease.addListener(work);
             lease.addObserver(new HistoryObserver(history));
+            lease.addCrashDetector(new WatchedLeaders(history));
             watch.begin();
             new ReplicaProgram(lease, history).run();
             work.awaitPairs(LONGEST_CALL);
