@@ -48,7 +48,7 @@ final class FileMutants {
                                 "Map<String, String> early = own != null ? entries(own) : newestUpTo(epoch - 1).entries(); Segment unseeded = new Segment("),
                         Mutant.edit(
                                 "file/FileStateStore.java",
-                                "own != null && own.seeded() ? entries(own) : newestUpTo(epoch - 1).entries();",
+                                "own != null && own.seeded() ? entries(own) : inherited(epoch, seen);",
                                 "early;")),
                 Mutant.explored(
                         "AN_OPEN_DOES_NOT_LIST",

@@ -61,7 +61,11 @@ class RenewalMutantsTest {
                         HOLDING,
                         "!verifyRead && isInconclusive(read)",
                         "isInconclusive(read)"),
-                mutant("rule4TheLeaderRenewsEvenIfEveryReadFails", STORE, "identity != knownIdentity", "true"),
+                mutant(
+                        "rule4TheLeaderRenewsEvenIfEveryReadFails",
+                        STORE,
+                        "return prepared(expected, OwnTermRead.unreadable(e), identity);",
+                        "throw failure(\"was not written\", e);"),
                 mutant("rule4NeverWritesIntoAnotherDirectory", STORE, "identity != knownIdentity", "false"),
                 mutant(
                         "rule5ALeaderThatCannotReadLeavesItsSuccessorAlone",

@@ -25,6 +25,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Epochs that the lease has lost and the state store remembers. */
@@ -326,6 +328,32 @@ class ForgottenEpochsTest {
 
         Files.move(away, segment);
         fresh.pass(TTL);
+        assertThat(fresh.lease().state().get("orders")).contains("at 7");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStateThatIsDeletedWhileANewLeaderOpensItIsWaitedFor(boolean olderTermsToo) throws IOException {
+        LeaseDirectory state = new LeaseDirectory(parent.resolve("state"));
+        String backup = state.read(7);
+        StateStore store = LeaseDirectory.stateStore(state.path);
+        Contender fresh = contender("fresh", store);
+        fresh.store.afterWrite = () -> {
+            state.delete(state.file(7));
+            if (olderTermsToo) {
+                state.deleteEpochs();
+            }
+            // Another reader of the same store must not hide the loss.
+            assertThat(store.head().epoch()).isLessThan(7);
+        };
+        fresh.settle();
+        fresh.store.afterWrite = () -> {};
+        fresh.pass(TTL.multipliedBy(3));
+        assertThat(fresh.calls).isEmpty();
+        assertThat(fresh.status().stateFailure()).contains("was lost");
+
+        state.write(7, backup);
+        fresh.pass(TTL.multipliedBy(2));
         assertThat(fresh.lease().state().get("orders")).contains("at 7");
     }
 

@@ -72,6 +72,7 @@ final class SimulationIncidents {
                     return false;
                 }
                 removedMarker = disk.removeAndRecreate(simulation.leasePath());
+                simulation.liveness().directoryReplaced();
             }
             case UNMOUNTED -> {
                 if (simulation.highestSealed() == 0 || !nothingIsUnderWay()) {

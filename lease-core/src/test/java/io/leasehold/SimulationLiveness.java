@@ -49,6 +49,11 @@ final class SimulationLiveness {
         lastConfirmedNs = begunNs;
     }
 
+    /** No term is renewed in another directory, so only a later claim counts as leading. */
+    void directoryReplaced() {
+        lastConfirmed = null;
+    }
+
     /** Called before each operation on a file. */
     void operationTakesTime() {
         if (operationsTakeTime) {
@@ -137,7 +142,7 @@ final class SimulationLiveness {
 
     private @Nullable SimulatedProcess leader() {
         return simulation.processes().stream()
-                .filter(SimulatedProcess::isLeading)
+                .filter(process -> lastConfirmed != null && process.isLeading())
                 .findFirst()
                 .orElse(null);
     }

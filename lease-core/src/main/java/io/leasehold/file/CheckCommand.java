@@ -3,13 +3,17 @@ package io.leasehold.file;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +24,7 @@ final class CheckCommand {
     private static final FileOperations FILES = new SystemFiles(FileStores.Options.DEFAULTS);
     private static final byte[] CONTENTS = {1};
     private static final long LARGEST_SKEW_MS = 5_000;
+    private static final Pattern KIND = Pattern.compile("\"kind\"\\s*:\\s*\"(lease|state)\"");
 
     /** One thing that is tried. Returns a doubt that rules nothing out, or null. */
     private interface Trial {
@@ -50,7 +55,7 @@ final class CheckCommand {
         System.exit(2);
     }
 
-    private boolean isFit() throws IOException {
+    private boolean isFit() {
         attempt("path", () -> {
             DirectoryCheck.requireAbsolute(path);
             check.requirePlace();
@@ -63,14 +68,20 @@ final class CheckCommand {
         try {
             tryEverything();
         } finally {
-            for (Path file : own) {
-                FILES.delete(file);
-            }
             if (isNew) {
-                FILES.delete(path);
+                own.add(path);
             }
+            own.stream().filter(Files::exists).forEach(this::delete);
         }
         return !failed;
+    }
+
+    private void delete(Path file) {
+        try {
+            FILES.delete(file);
+        } catch (IOException e) {
+            fail("delete", unfit("fails with " + e));
+        }
     }
 
     private void tryEverything() {
@@ -85,6 +96,7 @@ final class CheckCommand {
         if (failed) {
             return;
         }
+        attempt("contents", this::readContents);
         Mount mount = Mount.of(path);
         attempt("file system" + (mount == null ? "" : " " + mount.type()), () -> doubt(mount));
         attempt("exclusive creation", () -> {
@@ -102,6 +114,25 @@ final class CheckCommand {
         });
         attempt("another process", () -> askAnotherProcess(first));
         attempt("clock", this::compareClocks);
+    }
+
+    /** Without a JSON parser and the lease's name, it checks only that the marker names a kind. */
+    private @Nullable String readContents() throws IOException {
+        List<String> names = FILES.list(path);
+        Path markerFile = path.resolve(EpochDirectory.MARKER);
+        byte[] marker = FILES.read(markerFile, EpochDirectory.MARKER_LIMIT);
+        if (marker == null) {
+            check.requireEmpty(names, "the marker from a backup");
+        } else if (!KIND.matcher(new String(marker, StandardCharsets.UTF_8)).find()) {
+            throw new MarkerException(markerFile + " is damaged", "Restore it, or use an empty directory.", null);
+        }
+        Optional<String> newest = names.stream()
+                .filter(TermNames::isTerm)
+                .max(Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
+        if (newest.isPresent()) {
+            FILES.read(path.resolve(newest.get()), 1);
+        }
+        return null;
     }
 
     private static @Nullable String doubt(@Nullable Mount mount) {

@@ -5,8 +5,13 @@ import io.leasehold.store.UnsuitableStoreException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.ReadOnlyFileSystemException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -61,6 +66,71 @@ final class DirectoryCheck {
     }
 
     /**
+     * Checks that a term could begin now. Unlike {@link #check}, it tolerates no failure.
+     *
+     * @throws LeaseConfigurationException when a person has to change something
+     * @throws IOException when the failure may be temporary
+     */
+    void requireUsable(EpochDirectory directory, @Nullable Mount mount) throws IOException {
+        requirePlace();
+        Mount.Flaw flaw = mount == null ? null : mount.flaw();
+        if (flaw != null && flaw.isCertain()) {
+            throw unsuitable(flaw.what(), flaw.action(), null);
+        }
+        try {
+            probe(directory);
+            files.sync(path);
+            List<String> names = files.list(path);
+            if (!names.contains(EpochDirectory.MARKER)) {
+                requireEmpty(names, directory.example("the lease's id"));
+            }
+        } catch (IOException e) {
+            LeaseConfigurationException refusal = refusal(e);
+            if (refusal != null) {
+                throw refusal;
+            }
+            throw e;
+        }
+    }
+
+    /** Refuses a listing that has no marker and is not that of a new directory. The message suggests the given marker. */
+    void requireEmpty(List<String> names, String marker) throws IOException {
+        List<String> others = others(names);
+        if (!others.isEmpty()) {
+            throw new MarkerException(
+                    path + " has no marker, but holds " + others.get(0)
+                            + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : ""),
+                    "Use an empty directory. If this is the right one and its marker was lost, write " + marker
+                            + " into " + path.resolve(EpochDirectory.MARKER) + ".",
+                    null);
+        }
+    }
+
+    /** What is in the directory that a new one does not hold. The place for the state may be there, with nothing in it. */
+    private List<String> others(List<String> names) throws IOException {
+        List<String> others = new ArrayList<>();
+        for (String name : names) {
+            if (!isHidden(name) && !name.equals("lost+found") && !isEmptyDirectory(name)) {
+                others.add(name);
+            }
+        }
+        Collections.sort(others);
+        return others;
+    }
+
+    private boolean isEmptyDirectory(String name) throws IOException {
+        try {
+            return files.list(path.resolve(name)).stream().allMatch(DirectoryCheck::isHidden);
+        } catch (NotDirectoryException | NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    private static boolean isHidden(String name) {
+        return name.startsWith(".");
+    }
+
+    /**
      * What can be told without using the directory.
      *
      * @throws LeaseConfigurationException when there is no directory, and none can be created
@@ -98,11 +168,12 @@ final class DirectoryCheck {
                     "cannot be used by user " + System.getProperty("user.name") + ", " + denied.getFile()
                             + " denies access",
                     "Give this user the right to read and write it, or make it and its files group-writable"
-                            + " (option group-access) where the instances run as different users.",
+                            + " (option group-access) where the instances run as different users. If their primary groups differ,"
+                            + " the directory also needs the setgid bit (chmod g+s).",
                     e);
         }
         if (e instanceof MarkerException marker) {
-            return unsuitable("cannot be used: " + e.getMessage(), marker.action(), e);
+            return unsuitable("cannot be used: " + marker.problem(), marker.action(), e);
         }
         if (String.valueOf(e.getMessage()).contains("File name too long")) {
             return unsuitable("is too long for the file system", "Choose a shorter path.", e);

@@ -7,10 +7,7 @@ import io.leasehold.store.LeaseSnapshot;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +36,7 @@ final class EpochDirectory {
     static final String MARKER = "marker.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(EpochDirectory.class);
-    private static final int MARKER_LIMIT = 64 * 1024;
+    static final int MARKER_LIMIT = 64 * 1024;
 
     /** A marker that was read, and the directory that it was in. */
     private record Seen(long identity, String id) {}
@@ -50,6 +47,7 @@ final class EpochDirectory {
     private final FileOperations files;
     private final WholeFiles whole;
     private final TermNames termNames;
+    private final LinkTarget target;
     private volatile @Nullable Seen seen;
     private volatile String reported = "";
 
@@ -60,6 +58,7 @@ final class EpochDirectory {
         this.files = files;
         this.whole = new WholeFiles(path, files);
         this.termNames = new TermNames(path);
+        this.target = new LinkTarget(path, files);
     }
 
     Path path() {
@@ -72,6 +71,11 @@ final class EpochDirectory {
 
     MixedDirectory mixed() {
         return new MixedDirectory(path, files, termNames);
+    }
+
+    /** See {@link DirectoryCheck#requireUsable}. */
+    void requireUsable(boolean create) throws IOException {
+        new DirectoryCheck(path, files, create).requireUsable(this, Mount.of(path));
     }
 
     /** Whether a name in the directory is an epoch's file. */
@@ -163,7 +167,7 @@ final class EpochDirectory {
     /**
      * The id in the marker; null where there is no marker, or no directory.
      *
-     * @throws MarkerException when the marker is another kind's or lease's, or cannot be understood
+     * @throws MarkerException when the marker is another kind's or lease's, cannot be understood, or is in a copy that a link now leads to
      */
     @Nullable
     String markerId() throws IOException {
@@ -172,7 +176,11 @@ final class EpochDirectory {
             return restoredMarkerId();
         }
         String id = id(contents);
-        if (seen == null) {
+        Seen before = seen;
+        if (before == null || before.id.equals(id)) {
+            target.requireUnchanged();
+        }
+        if (before == null) {
             seen = new Seen(files.identity(path), id);
         }
         return id;
@@ -226,41 +234,9 @@ final class EpochDirectory {
         if (names.contains(MARKER)) {
             return;
         }
-        List<String> others = others(names);
-        if (!others.isEmpty()) {
-            throw new MarkerException(
-                    path + " has no marker, but holds " + others.get(0)
-                            + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : ""),
-                    "Use an empty directory. If this is the right one and its marker was lost, write " + example(id)
-                            + " into " + path.resolve(MARKER) + ".",
-                    null);
-        }
+        new DirectoryCheck(path, files, createDirectory).requireEmpty(names, example(id));
         whole.create(0, path.resolve(MARKER), Json.write(new Marker(kind.text, leaseName, id)));
         files.sync(path);
-    }
-
-    /** What is in the directory that a new one does not hold. The place for the state may be there, with nothing in it. */
-    private List<String> others(List<String> names) throws IOException {
-        List<String> others = new ArrayList<>();
-        for (String name : names) {
-            if (!isHidden(name) && !name.equals("lost+found") && !isEmptyDirectory(name)) {
-                others.add(name);
-            }
-        }
-        Collections.sort(others);
-        return others;
-    }
-
-    private boolean isEmptyDirectory(String name) throws IOException {
-        try {
-            return files.list(path.resolve(name)).stream().allMatch(EpochDirectory::isHidden);
-        } catch (NotDirectoryException | NoSuchFileException e) {
-            return false;
-        }
-    }
-
-    private static boolean isHidden(String name) {
-        return name.startsWith(".");
     }
 
     /** A new directory, with all that it will hold, is durable only once its parent is. */

@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * opened and read; {@code nocto}, lookup caches and an {@code async} export take it away. Safe for use by several threads.
  *
  * <p>Each file names the directory that it was written into. In a copy of that directory, which may lack the newest terms, no
- * term counts as released or expired until it has been seen unchanged for the longest ttl.
+ * term counts as released or expired until it has been seen unchanged for the longest ttl. A process that has used the original
+ * neither renews nor claims in a copy.
  */
 public final class FileLeaseStore implements LeaseStore {
     /** Epochs this far below the newest are deleted. */
@@ -47,7 +48,7 @@ public final class FileLeaseStore implements LeaseStore {
     private final boolean create;
     private volatile String reported = "";
 
-    /** The inode of the directory that this process last knew to be the lease's. */
+    /** The inode of the directory in which this process last claimed, or else first read the lease; 0 before that. */
     private volatile long knownIdentity;
 
     FileLeaseStore(EpochDirectory directory, boolean create) {
@@ -70,9 +71,22 @@ public final class FileLeaseStore implements LeaseStore {
     }
 
     @Override
+    public void check() throws LeaseStoreException {
+        try {
+            directory.requireUsable(create);
+        } catch (IOException e) {
+            throw failure("cannot be used", e);
+        }
+        LeaseStore.super.check();
+    }
+
+    @Override
     public LeaseSnapshot read() throws LeaseStoreException {
         try {
             String id = directory.markerId();
+            if (id != null && knownIdentity == 0) {
+                knownIdentity = directory.identity();
+            }
             long highest = EpochDirectory.highest(directory.epochs());
             if (highest == 0) {
                 return LeaseSnapshot.empty(id);
@@ -132,6 +146,10 @@ public final class FileLeaseStore implements LeaseStore {
     private WriteOutcome claim(LeaseSnapshot expected, LeaseRecord next) throws IOException {
         long epoch = next.epoch();
         long identity = directory.identity();
+        if (expected.epoch() > 0 && !expected.contents().endsWith(" " + identity)) {
+            // A claim would make a copy look like an original.
+            return WriteOutcome.SUPERSEDED;
+        }
         knownIdentity = identity;
         if (!directory.create(epoch, Json.write(next, identity))) {
             return WriteOutcome.SUPERSEDED;
@@ -153,18 +171,14 @@ public final class FileLeaseStore implements LeaseStore {
         }
         try {
             identity = directory.identity();
-            if (read.finding() != Finding.OWN && !isSame(expected)) {
-                throw anotherDirectory(null);
+            if (isAnother(identity) || (read.finding() != Finding.OWN && !isSame(expected))) {
+                throw new LeaseStoreException(directory.path() + " isn't the directory that the lease was claimed in");
             }
             knownIdentity = identity;
             return prepared(expected, read, identity);
         } catch (MarkerException | NoSuchFileException e) {
             throw failure("was not written", e);
         } catch (IOException e) {
-            // Without the marker, only the inode can show that the directory was replaced.
-            if (identity != knownIdentity) {
-                throw anotherDirectory(e);
-            }
             return prepared(expected, OwnTermRead.unreadable(e), identity);
         }
     }
@@ -211,23 +225,36 @@ public final class FileLeaseStore implements LeaseStore {
     }
 
     private boolean isSame(LeaseSnapshot expected) throws IOException {
-        return Objects.equals(directory.markerId(), expected.leaseId());
+        return Objects.equals(directory.markerId(), expected.leaseId()) && !isAnother(directory.identity());
+    }
+
+    private boolean isAnother(long identity) {
+        return knownIdentity != 0 && identity != knownIdentity;
     }
 
     private LeaseSnapshot snapshot(@Nullable String id, long epoch, byte[] contents) throws IOException {
-        String text = text(contents);
+        long identity = directory.identity();
+        String text = text(contents, identity);
         try {
             Json.requireWhole(contents, FILE_LIMIT);
-            LeaseRecord record = Json.readLease(contents, epoch, directory.identity());
+            LeaseRecord record = Json.readLease(contents, epoch, identity);
             return new LeaseSnapshot(id, epoch, text, record, record.ttl());
         } catch (UnreadableException e) {
+            boolean isCopy = parse(contents, epoch) != null;
+            if (isCopy && isAnother(identity)) {
+                throw new MarkerException(
+                        "The directory was replaced by a copy, and other instances may still use the original",
+                        LinkTarget.REMEDY,
+                        e);
+            }
             if (!reported.equals(text)) {
                 reported = text;
                 LOG.warn(
                         "{} cannot be relied on ({}); its epoch counts, and it may be taken over once it has not changed"
-                                + " for the longest ttl known",
+                                + " for the longest ttl known{}",
                         directory.file(epoch),
-                        e.getMessage());
+                        e.getMessage(),
+                        isCopy ? ". Stop every instance that still uses the original, or two will lead" : "");
             }
             return new LeaseSnapshot(id, epoch, text, null, longestTtlBelow(epoch));
         }
@@ -251,9 +278,10 @@ public final class FileLeaseStore implements LeaseStore {
 
     private @Nullable LeaseRecord readLeniently(long epoch) throws IOException {
         byte[] contents = directory.read(epoch, FILE_LIMIT);
-        if (contents == null) {
-            return null;
-        }
+        return contents == null ? null : parse(contents, epoch);
+    }
+
+    private static @Nullable LeaseRecord parse(byte[] contents, long epoch) {
         try {
             Json.requireWhole(contents, FILE_LIMIT);
             return Json.readLease(contents, epoch);
@@ -277,10 +305,6 @@ public final class FileLeaseStore implements LeaseStore {
         }
     }
 
-    private LeaseStoreException anotherDirectory(@Nullable IOException cause) {
-        return new LeaseStoreException(directory.path() + " isn't the directory that the lease was claimed in", cause);
-    }
-
     private LeaseStoreException writeFailure(LeaseRecord next, IOException cause) {
         return failure("may or may not have been written, epoch " + next.epoch(), cause);
     }
@@ -296,11 +320,11 @@ public final class FileLeaseStore implements LeaseStore {
     /** What a snapshot of this epoch says that it holds; empty where there is none, or none any more. */
     private String contents(long epoch) throws IOException {
         byte[] contents = epoch == 0 ? null : directory.read(epoch, FILE_LIMIT);
-        return contents == null ? "" : text(contents);
+        return contents == null ? "" : text(contents, directory.identity());
     }
 
     /** The bytes as text, one character for each, and the directory, so that equal texts mean that nothing has changed. */
-    private String text(byte[] contents) throws IOException {
-        return new String(contents, StandardCharsets.ISO_8859_1) + directory.identity();
+    private static String text(byte[] contents, long identity) {
+        return new String(contents, StandardCharsets.ISO_8859_1) + " " + identity;
     }
 }

@@ -36,6 +36,11 @@ interface FileOperations {
     /** What tells a directory from others on the same file system, as its inode does; 0 where nothing does. */
     long identity(Path directory) throws IOException;
 
+    /** The path with its symbolic links resolved. The default is for a file system that has none. */
+    default Path realPath(Path directory) throws IOException {
+        return directory;
+    }
+
     /** Creates a directory, not its parents; one that is there already is no failure. */
     void createDirectory(Path directory) throws IOException;
 

@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,9 @@ public final class FileStateStore implements StateStore {
     private final int largestState;
     private volatile @Nullable String knownId;
 
+    /** The newest write that was read since the last attempt to open an epoch. A claim relies on it. */
+    private final AtomicReference<StateVersion> newestSeen = new AtomicReference<>(StateVersion.NONE);
+
     FileStateStore(EpochDirectory directory, boolean create) {
         this(directory, create, LARGEST_STATE);
     }
@@ -78,6 +83,16 @@ public final class FileStateStore implements StateStore {
     }
 
     @Override
+    public void check() {
+        try {
+            directory.requireUsable(create);
+        } catch (IOException e) {
+            throw failure("cannot be used", e);
+        }
+        StateStore.super.check();
+    }
+
+    @Override
     public StateHead head() {
         try {
             String id = markerId();
@@ -90,10 +105,10 @@ public final class FileStateStore implements StateStore {
                                 + directory.path().resolve(EpochDirectory.MARKER) + ".");
             }
             directory.mixed().requireNoNewerState(id, highest, largestState + FRAME);
-            return new StateHead(
-                    highest,
-                    id,
-                    highest == 0 ? StateVersion.NONE : newestUpTo(highest).version());
+            StateVersion newest =
+                    highest == 0 ? StateVersion.NONE : newestUpTo(highest).version();
+            newestSeen.accumulateAndGet(newest, BinaryOperator.maxBy(StateVersion::compareTo));
+            return new StateHead(highest, id, newest);
         } catch (NoSuchFileException e) {
             return headOfNothing(e);
         } catch (IOException e) {
@@ -103,8 +118,10 @@ public final class FileStateStore implements StateStore {
 
     @Override
     public StateSession open(long epoch, String holder, String leaseId) {
+        StateVersion seen = newestSeen.getAndSet(StateVersion.NONE);
         try {
             requireMarker(leaseId);
+            long identity = directory.identity();
             long highest = EpochDirectory.highest(directory.epochs());
             Segment own = highest == epoch ? read(epoch) : null;
             if (highest > epoch
@@ -115,15 +132,24 @@ public final class FileStateStore implements StateStore {
             if (highest < epoch && !directory.create(epoch, Json.write(unseeded))) {
                 throw new StateFenceException(location(), epoch, epoch);
             }
-            Map<String, String> entries = own != null && own.seeded()
-                    ? entries(own)
-                    : newestUpTo(epoch - 1).entries();
-            Session session = new Session(leaseId, holder, epoch, entries);
+            Map<String, String> entries = own != null && own.seeded() ? entries(own) : inherited(epoch, seen);
+            Session session = new Session(leaseId, holder, epoch, entries, identity);
             session.seed();
             return session;
         } catch (IOException e) {
             throw failure("could not be opened for epoch " + epoch, e);
         }
+    }
+
+    private Map<String, String> inherited(long epoch, StateVersion seen) throws IOException {
+        Newest newest = newestUpTo(epoch - 1);
+        if (newest.version().compareTo(seen) < 0) {
+            throw fencedOr(
+                    epoch,
+                    new StateStoreException("The state at " + location() + " was deleted or set back while epoch "
+                            + epoch + " opened it"));
+        }
+        return newest.entries();
     }
 
     @Override
@@ -258,11 +284,27 @@ public final class FileStateStore implements StateStore {
                 "The state at " + directory.path() + " " + what + ": " + FileLeaseStore.describe(cause), cause);
     }
 
+    /** A successor also deletes old segments and unfinished writes, which can be the cause of a failure. */
+    private RuntimeException fencedOr(long epoch, StateStoreException failure) {
+        try {
+            long highest = EpochDirectory.highest(directory.epochs());
+            if (highest > epoch) {
+                StateFenceException fence = new StateFenceException(location(), epoch, highest);
+                fence.addSuppressed(failure);
+                return fence;
+            }
+        } catch (IOException e) {
+            failure.addSuppressed(e);
+        }
+        return failure;
+    }
+
     /** The segment of one epoch. */
     private final class Session implements StateSession {
         private final String leaseId;
         private final String holder;
         private final long epoch;
+        private final long identity;
         /** The checksums of what may be in the file: the last write that was acknowledged, and those after it. */
         private final Set<Long> written = new HashSet<>();
 
@@ -271,11 +313,12 @@ public final class FileStateStore implements StateStore {
         private boolean cleanedUp;
         private long sequence;
 
-        Session(String leaseId, String holder, long epoch, Map<String, String> seed) {
+        Session(String leaseId, String holder, long epoch, Map<String, String> seed, long identity) {
             this.leaseId = leaseId;
             this.holder = holder;
             this.epoch = epoch;
             this.last = seed;
+            this.identity = identity;
         }
 
         @Override
@@ -319,6 +362,7 @@ public final class FileStateStore implements StateStore {
         private boolean isAsWritten() {
             byte[] found;
             try {
+                requireSameDirectory();
                 found = directory.read(epoch, largestState + FRAME);
             } catch (IOException e) {
                 throw failure("could not be read", e);
@@ -330,6 +374,17 @@ public final class FileStateStore implements StateStore {
                 throw new StateFenceException(location(), epoch);
             }
             return false;
+        }
+
+        /** A successor that opens the original doesn't fence the writes to a copy. */
+        private void requireSameDirectory() throws IOException {
+            if (directory.identity() != identity) {
+                LOG.warn(
+                        "{} is no longer the directory that epoch {} opened. Make sure that all instances use the same one",
+                        location(),
+                        epoch);
+                throw new StateFenceException(location(), epoch);
+            }
         }
 
         private static long checksum(byte[] contents) {
@@ -360,8 +415,9 @@ public final class FileStateStore implements StateStore {
                 directory.replaceForGood(epoch, contents);
                 epochs = directory.epochs();
                 id = markerId();
+                requireSameDirectory();
             } catch (IOException e) {
-                throw fencedOr(failure("may or may not have been written", e));
+                throw fencedOr(epoch, failure("may or may not have been written", e));
             }
             long highest = EpochDirectory.highest(epochs);
             if (highest > epoch) {
@@ -378,21 +434,6 @@ public final class FileStateStore implements StateStore {
             if (!wasAsWritten) {
                 LOG.warn("{} was deleted, restored or damaged; its leader has written it again", directory.file(epoch));
             }
-        }
-
-        /** A successor also deletes what its predecessor had begun to write: then that is why it failed. */
-        private RuntimeException fencedOr(StateStoreException failure) {
-            try {
-                long highest = EpochDirectory.highest(directory.epochs());
-                if (highest > epoch) {
-                    StateFenceException fence = new StateFenceException(location(), epoch, highest);
-                    fence.addSuppressed(failure);
-                    return fence;
-                }
-            } catch (IOException e) {
-                failure.addSuppressed(e);
-            }
-            return failure;
         }
     }
 }

@@ -67,6 +67,12 @@ public final class FileStores {
         if (flaw != null) {
             LOG.warn("{} {}. {}", absolute, flaw.what(), flaw.action());
         }
+        if (options.groupAccess() && SystemFiles.hasLostSetgid(absolute)) {
+            LOG.warn(
+                    "{} lacks the setgid bit of its parent, so other users may be locked out despite group-access."
+                            + " Give it and its contents the parent's group (chgrp -R), and run chmod g+s on its directories.",
+                    absolute);
+        }
         return directory;
     }
 }

@@ -7,11 +7,17 @@ import org.jspecify.annotations.Nullable;
 final class MarkerException extends IOException {
     private static final long serialVersionUID = 1L;
 
+    private final String problem;
     private final String action;
 
     MarkerException(String problem, String action, @Nullable Throwable cause) {
         super(problem + ". " + action, cause);
+        this.problem = problem;
         this.action = action;
+    }
+
+    String problem() {
+        return problem;
     }
 
     String action() {

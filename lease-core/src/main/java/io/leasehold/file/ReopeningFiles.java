@@ -61,6 +61,11 @@ final class ReopeningFiles implements FileOperations {
     }
 
     @Override
+    public Path realPath(Path directory) throws IOException {
+        return reopening(directory, () -> files.realPath(directory));
+    }
+
+    @Override
     public long identity(Path directory) throws IOException {
         return reopening(directory, () -> files.identity(directory));
     }

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The operations on the file system of this machine, with the modes that the options ask for whatever the umask is. */
 final class SystemFiles implements FileOperations {
+    private static final int SETGID = 02000;
+
     private final Set<PosixFilePermission> fileMode;
     private final Set<PosixFilePermission> directoryMode;
 
@@ -104,6 +106,11 @@ final class SystemFiles implements FileOperations {
     }
 
     @Override
+    public Path realPath(Path directory) throws IOException {
+        return directory.toRealPath();
+    }
+
+    @Override
     public long identity(Path directory) throws IOException {
         return directory.getFileSystem().supportedFileAttributeViews().contains("unix")
                 ? (Long) Files.getAttribute(directory, "unix:ino")
@@ -118,8 +125,31 @@ final class SystemFiles implements FileOperations {
             return;
         }
         if (directoryMode.contains(PosixFilePermission.GROUP_WRITE)) {
+            shareWithGroup(directory);
+        }
+    }
+
+    /** With the setgid bit, new files get the directory's group instead of their creator's. */
+    private void shareWithGroup(Path directory) throws IOException {
+        try {
+            Files.setAttribute(directory, "unix:mode", SETGID | 0770);
+        } catch (IOException | UnsupportedOperationException e) {
+            // Some file systems and sandboxes refuse the bit.
             Files.setPosixFilePermissions(directory, directoryMode);
         }
+    }
+
+    /** Whether the parent has the setgid bit and the directory doesn't; false if that is unknown. */
+    static boolean hasLostSetgid(Path directory) {
+        try {
+            return hasSetgid(directory.resolve("..")) && !hasSetgid(directory);
+        } catch (IOException | UnsupportedOperationException e) {
+            return false;
+        }
+    }
+
+    private static boolean hasSetgid(Path directory) throws IOException {
+        return ((Integer) Files.getAttribute(directory, "unix:mode") & SETGID) != 0;
     }
 
     private static FileAttribute<Set<PosixFilePermission>> attribute(Set<PosixFilePermission> mode) {

@@ -37,7 +37,7 @@ public interface LeaseStore extends AutoCloseable {
     }
 
     /**
-     * Looks once, before anybody relies on it, whether this process may do with the lease what it has to. Writes nothing.
+     * Looks once, before anybody relies on it, whether this process may do with the lease what it has to. Changes no record.
      *
      * @throws LeaseConfigurationException when a person has to change something first
      * @throws LeaseStoreException when that cannot be told, because the server cannot be reached, say

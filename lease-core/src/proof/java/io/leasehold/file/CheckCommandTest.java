@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The check before the first start, as a process with nothing but the library on its class path. */
 class CheckCommandTest {
@@ -45,7 +47,7 @@ class CheckCommandTest {
         requirePass(temporary.resolve("new"));
         assertThat(temporary).isEmptyDirectory();
         Path used = Files.createDirectory(temporary.resolve("used"));
-        Files.writeString(used.resolve("marker.json"), "{}");
+        FileStores.lease(used, "orders", FileStores.Options.DEFAULTS).initialize();
         requirePass(used);
         try (var files = Files.list(used)) {
             assertThat(files).containsExactly(used.resolve("marker.json"));
@@ -73,5 +75,14 @@ class CheckCommandTest {
     @Test
     void otherArgumentsAreAnsweredWithTheRightOnes() throws Exception {
         assertThat(run()).isEqualTo(new Result(2, List.of("Usage: java -jar lease-core.jar check PATH")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"notes.txt", "marker.json"})
+    void contentsThatTheStoreRefusesFail(String name) throws Exception {
+        Files.writeString(temporary.resolve(name), "{}");
+        Result result = run("check", temporary.toString());
+        assertThat(result.lines()).anyMatch(line -> line.startsWith("fail  contents") && line.contains(name));
+        assertThat(result.status()).isEqualTo(1);
     }
 }

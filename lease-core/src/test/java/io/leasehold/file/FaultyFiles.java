@@ -217,6 +217,11 @@ public final class FaultyFiles implements FileOperations {
     }
 
     @Override
+    public Path realPath(Path directory) throws IOException {
+        return files.realPath(directory);
+    }
+
+    @Override
     public long identity(Path directory) throws IOException {
         if (identityFails) {
             throw new IOException("injected: no attributes");

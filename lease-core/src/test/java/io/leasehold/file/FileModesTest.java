@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,5 +83,19 @@ class FileModesTest {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxrwxrwx"));
         FileStores.lease(path, "orders", FileStores.Options.DEFAULTS).initialize();
         assertThat(modes(path)).isEqualTo(Map.of("", "rwxrwxrwx", "marker.json", OWNER_FILE));
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aDirectoryThatHasLostTheSetgidBitIsReported() throws Exception {
+        Files.setAttribute(temporary, "unix:mode", 02770);
+        Path path = temporary.resolve("lease");
+        try (LogCapture log = new LogCapture(FileStores.class)) {
+            FileStores.lease(path, "orders", new FileStores.Options(true, true));
+            assertThat(log.warnings()).noneMatch(line -> line.contains("setgid"));
+            Files.setAttribute(path, "unix:mode", 0770);
+            FileStores.lease(path, "orders", new FileStores.Options(true, true));
+            assertThat(log.warnings()).anyMatch(line -> line.contains("chmod g+s"));
+        }
     }
 }

@@ -123,4 +123,14 @@ class OtherUserTest {
         assertThat(result.output()).contains("claim CONFIRMED", "renew CONFIRMED", "state {epoch=8}");
         assertThat(Objects.requireNonNull(store.read().record()).holder()).isEqualTo("program");
     }
+
+    @Test
+    void directoriesThatTheStoreCreatesPassTheGroupOfTheVolumeOn() throws Exception {
+        Files.setAttribute(path, "unix:gid", Integer.valueOf(OTHER));
+        Files.setAttribute(path, "unix:mode", Integer.valueOf(02770));
+        path = path.resolve("orders");
+        ownStore(true).initialize();
+        FileStores.state(path.resolve("state"), "orders", new FileStores.Options(true, true));
+        assertThat(asOther(path, true).output()).contains("claim CONFIRMED", "renew CONFIRMED", "state {epoch=1}");
+    }
 }
