@@ -351,7 +351,7 @@ final class Standby {
                 crashes.ownProcess(),
                 TermHistory.begin(
                         found.record(),
-                        crashes.hasEnded(found) ? "process ended" : "went silent",
+                        crashes.hasEnded(found) ? CrashWatch.PROCESS_ENDED : "went silent",
                         new Term(context.holder(), highest + 1, now, null, ""),
                         context.settings().application()));
         Observed observation = context.observers().begin(Operation.ACQUIRE, name, context.holder(), record.epoch());

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public interface StateStore {
 
     /**
-     * Looks once, before anybody relies on it, whether this process may do with the state what it has to. Writes nothing.
+     * Looks once, before anybody relies on it, whether this process may do with the state what it has to. Changes no record.
      *
      * @throws io.leasehold.store.LeaseConfigurationException when a person has to change something first
      * @throws StateStoreException when that cannot be told, because the server cannot be reached, say
