@@ -36,6 +36,8 @@ import org.springframework.boot.convert.DurationUnit;
  * @param listeners Listener ids and bean names of the containers that run on the leader only, or "*" for all. Defaults to none.
  * @param startAttempts How often a listener that fails is started before another instance gets the lease.
  * @param onListenerStop What the leader does when the application stops a listener that follows the lease.
+ * @param detectCrashes Whether a standby takes over before the ttl if the process of the leader has ended. Turn it off if
+ *     processes or running machines are cloned.
  * @param spread Whether the instances know each other: they share several leases, and the live page shows who could take over.
  * @param weight How many partitions or shared leases this instance gets, in relation to other instances.
  * @param leases Several leases by name, instead of one. Unset properties are inherited from "lease".
@@ -59,6 +61,7 @@ record LeaseProperties(
         @DefaultValue List<String> listeners,
         @DefaultValue("5") int startAttempts,
         @DefaultValue("warn") ListenerStopPolicy onListenerStop,
+        @DefaultValue("true") boolean detectCrashes,
         @DefaultValue("false") boolean spread,
         @DefaultValue("1") int weight,
         @DefaultValue Map<String, Named> leases,

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,7 +81,7 @@ final class Leases {
     LeaderLifecycle lifecycle(String name, LeaderLease lease) {
         LeaseSpec spec = spec(name);
         context.getBeanProvider(Transactions.class).ifAvailable(lease::joinTransactions);
-        context.getBeanProvider(CrashDetector.class).orderedStream().forEach(lease::addCrashDetector);
+        crashDetection().accept(lease);
         Duration phaseTimeout = Binder.get(context.getEnvironment())
                 .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
                 .orElse(DEFAULT_PHASE_TIMEOUT);
@@ -153,10 +154,17 @@ final class Leases {
                 },
                 handler);
         context.getBeanProvider(Transactions.class).ifAvailable(partitions::joinTransactions);
+        partitions.prepareLeases(crashDetection());
+        return partitions;
+    }
+
+    private Consumer<LeaderLease> crashDetection() {
+        if (!properties.detectCrashes()) {
+            return LeaderLease::disableCrashDetection;
+        }
         List<CrashDetector> detectors =
                 context.getBeanProvider(CrashDetector.class).orderedStream().toList();
-        partitions.prepareLeases(lease -> detectors.forEach(lease::addCrashDetector));
-        return partitions;
+        return lease -> detectors.forEach(lease::addCrashDetector);
     }
 
     PartitionsLifecycle partitionsLifecycle(Partitions partitions) {
