@@ -353,7 +353,9 @@ final class Holding {
                     lease.epoch(),
                     releaseFailure);
         }
-        boolean rest = reason == SurrenderReason.STEPPED_DOWN || reason == SurrenderReason.LISTENER_FAILED;
+        boolean rest = reason == SurrenderReason.STEPPED_DOWN
+                || reason == SurrenderReason.LISTENER_FAILED
+                || reason == SurrenderReason.STATE_UNAVAILABLE;
         standBy(rest, outcome, releaseFailure);
         return 0;
     }

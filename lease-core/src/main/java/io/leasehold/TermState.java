@@ -55,7 +55,9 @@ final class TermState implements LeaderState, Transactions.TermState {
 
     /** See {@link LeaderLease#replaceState}. */
     void replace(Map<String, String> entries) {
-        replacement.run(new StateChange(entries, Set.of(), true));
+        StateChange change = new StateChange(entries, Set.of(), true);
+        size.check(change);
+        replacement.run(change);
     }
 
     StateReplacement replacement() {
@@ -126,6 +128,7 @@ final class TermState implements LeaderState, Transactions.TermState {
     @Override
     public void checkCommit(Map<String, String> entries, Set<String> removals) {
         requireKnown("commit");
+        writer.requireNotReplaced();
         size.check(new StateChange(entries, removals));
     }
 

@@ -347,6 +347,12 @@ public final class FileStateStore implements StateStore {
             write(contents, entries, isAsWritten());
         }
 
+        /** Leaves room for the segment's other fields. */
+        @Override
+        public long sizeLimit() {
+            return largestState - 2048L;
+        }
+
         @Override
         public void verify() {
             if (!isAsWritten()) {

@@ -58,6 +58,12 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         this(api.stores(), leaseName);
     }
 
+    /** Leaves room for the record's other fields. */
+    @Override
+    protected long sizeLimit() {
+        return LARGEST_BYTES - 2 * FRAME;
+    }
+
     @Override
     public void check() {
         ConfigMap found;

@@ -3,6 +3,7 @@ package io.leasehold.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.SteppedLeases;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.LeaderState;
@@ -26,7 +27,8 @@ class LargeStatesTest {
     @CsvSource({"POSTGRESQL,16777216", "MARIADB,8380416", "MYSQL_8,16777216"})
     void aStateAtTheLimitCanBeReplacedAndALargerOneIsRefused(TestDatabase database, int limit) {
         StateStore states = new JdbcStores(database.pool(), TestDatabase.PATIENT).state(TestDatabase.newName());
-        LeaderState state = time.start(MemoryStores.lease(), states).state();
+        LeaderLease lease = time.start(MemoryStores.lease(), states);
+        LeaderState state = lease.state();
         String largest = "'".repeat(limit - "{'a':''}".length());
 
         state.commit("a", largest);
@@ -36,6 +38,8 @@ class LargeStatesTest {
                 .isInstanceOf(StateStoreException.class)
                 .hasMessageContaining("at most " + limit + ". Nothing was written")
                 .hasMessageNotContaining("unknown");
+        assertThatThrownBy(() -> lease.replaceState(Map.of("b", largest + "x")))
+                .hasMessageContaining("Nothing was written");
         state.commit("b", "1");
         assertThat(states.snapshot()).isEqualTo(Map.of("b", "1"));
     }

@@ -185,6 +185,7 @@ class RealApiServerTest {
         open(1).write(before -> entries);
 
         assertThat(open(2).entries().equals(entries)).isTrue();
+        assertThat(open(3).sizeLimit()).isBetween(1_046_000L, 1_047_000L);
     }
 
     private StateSession open(long epoch) {

@@ -23,7 +23,7 @@ final class StartupChecks {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(StartupChecks.class);
-    private static final String NOT_YET = "The lease store can't be reached yet; retrying";
+    private static final String NOT_YET = "The lease store can't be used yet; retrying";
 
     private final Duration timeout;
     private final Executor retries;

@@ -1,5 +1,6 @@
 package io.leasehold.spring.endpoint;
 
+import java.util.List;
 import java.util.function.Predicate;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -24,7 +25,8 @@ final class LeaseStateWebAutoConfiguration {
 
     /** Lazy, because servlet filters are created before the beans that endpoints need. */
     private static Predicate<String> statePaths(ObjectProvider<PathMappedEndpoints> endpoints) {
-        SingletonSupplier<PathMappedEndpoints> mapped = SingletonSupplier.of(() -> endpoints.getObject());
+        SingletonSupplier<PathMappedEndpoints> mapped =
+                SingletonSupplier.of(() -> endpoints.getIfAvailable(() -> new PathMappedEndpoints("", List.of())));
         EndpointId id = EndpointId.of(LeaseStateEndpoint.ID);
         return path -> {
             String root = mapped.obtain().getPath(id);
