@@ -2,7 +2,7 @@ package io.leasehold.spring.transaction;
 
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
-    NO_DATABASE("the state is not in a database. Set lease.state.store=jdbc"),
+    NO_DATABASE("the state is not in a database. Move it to the transaction's database (lease.state.store=jdbc)"),
     OTHER_DATABASE(
             "the transaction's connection can't update the state table. Put the state into the transaction's database"
                     + " (lease.jdbc.data-source), name its schema in lease.jdbc.state-table, and grant select and update on it"),

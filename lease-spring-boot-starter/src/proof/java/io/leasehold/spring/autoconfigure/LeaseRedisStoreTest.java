@@ -190,7 +190,7 @@ class LeaseRedisStoreTest {
                         assertThat(context).hasNotFailed();
                         assertThat(output)
                                 .as("the start gave up before the call did")
-                                .containsPattern("reached yet; retrying\\s+java.util.concurrent.TimeoutException");
+                                .containsPattern("used yet; retrying\\s+java.util.concurrent.TimeoutException");
                         silent.close();
                     });
         }

@@ -17,7 +17,6 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowingConsumer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -110,10 +109,14 @@ record OrderApplication(ApplicationContext context) {
         context.getBean(StateStore.class).open(2, "successor", "jdbc:lease/orders");
     }
 
+    /** Waits, because the startup check continues in the background on a slow machine. */
     String health() {
-        Health health = Objects.requireNonNull(
-                context.getBean("leaseHealthIndicator", HealthIndicator.class).health());
-        return String.valueOf(health.getDetails().get("transactions"));
+        HealthIndicator indicator = context.getBean("leaseHealthIndicator", HealthIndicator.class);
+        return await().until(
+                        () -> String.valueOf(Objects.requireNonNull(indicator.health())
+                                .getDetails()
+                                .getOrDefault("transactions", "")),
+                        text -> !text.isEmpty());
     }
 
     /** Ends the term. */
