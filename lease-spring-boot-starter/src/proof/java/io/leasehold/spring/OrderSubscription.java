@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.NestedExceptionUtils;
 
 /** The recipe in docs/pubsub.md. */
 @SuppressWarnings("FutureReturnValueIgnored")
@@ -22,7 +23,8 @@ class OrderSubscription implements SmartLifecycle, ListenerSource {
         protected @Nullable String failure() {
             Subscriber current = subscriber;
             return current != null && current.state() == State.FAILED
-                    ? current.failureCause().toString()
+                    ? NestedExceptionUtils.getMostSpecificCause(current.failureCause())
+                            .toString()
                     : null;
         }
     };
