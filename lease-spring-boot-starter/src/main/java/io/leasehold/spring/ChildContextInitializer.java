@@ -5,8 +5,12 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextRefreshedEvent;
 
-/** Guards the {@link LeaderOnly} methods of a child context that has no auto-configuration. Spring doesn't inherit post-processors. */
+/**
+ * Guards the {@link LeaderOnly} methods of a child context that has no auto-configuration. Spring doesn't inherit post-processors.
+ * Warns if there is no lease to inherit.
+ */
 final class ChildContextInitializer implements ApplicationContextInitializer<ConfigurableApplicationContext> {
     @Override
     public void initialize(ConfigurableApplicationContext context) {
@@ -17,6 +21,12 @@ final class ChildContextInitializer implements ApplicationContextInitializer<Con
                 RootBeanDefinition definition = new RootBeanDefinition(LeaderOnlyPostProcessor.class);
                 definition.setAutowireMode(AbstractBeanDefinition.AUTOWIRE_CONSTRUCTOR);
                 registry.registerBeanDefinition("leaderOnlyPostProcessor", definition);
+            }
+        });
+        context.addApplicationListener(event -> {
+            if (event instanceof ContextRefreshedEvent refreshed
+                    && refreshed.getApplicationContext().equals(context)) {
+                ContextHierarchy.warnIfUnguarded(context);
             }
         });
     }

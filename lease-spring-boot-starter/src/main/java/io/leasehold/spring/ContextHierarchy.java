@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,21 +82,34 @@ final class ContextHierarchy {
         }
     }
 
+    /** Doesn't refuse the context, because test slices leave the starter out. */
+    static void warnIfUnguarded(ApplicationContext context) {
+        findUnguarded(context)
+                .ifPresent(type -> LOG.warn(
+                        "The @LeaderOnly methods of {} run on every instance, because neither their application context nor"
+                                + " a parent of it has a lease. Enable auto-configuration, or use @LeaseTest in a test. If"
+                                + " this is intended, set lease.enabled=false",
+                        type.getName()));
+    }
+
     private static void requireGuarded(ApplicationContext context, String cause, String remedy) {
+        findUnguarded(context).ifPresent(type -> {
+            throw new LeaseConfigurationException(
+                    "The @LeaderOnly methods of " + type.getName() + " would run on every instance: " + cause, remedy);
+        });
+    }
+
+    private static Optional<Class<?>> findUnguarded(ApplicationContext context) {
         if (context instanceof ConfigurableApplicationContext configurable
                 && configurable.isActive()
                 && isUnguarded(context)) {
-            methodsOf(context)
+            return methodsOf(context)
                     .filter(method -> method.annotation() != null
                             || AnnotatedElementUtils.hasAnnotation(method.type(), LeaderOnly.class))
                     .findFirst()
-                    .ifPresent(method -> {
-                        throw new LeaseConfigurationException(
-                                "The @LeaderOnly methods of " + method.type().getName()
-                                        + " would run on every instance: " + cause,
-                                remedy);
-                    });
+                    .map(LeaderOnlyMethod::type);
         }
+        return Optional.empty();
     }
 
     private static Stream<LeaderOnlyMethod> methodsOf(ApplicationContext context) {

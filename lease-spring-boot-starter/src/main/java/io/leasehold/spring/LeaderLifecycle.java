@@ -55,7 +55,7 @@ public final class LeaderLifecycle
     private volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
     private boolean ending;
     private volatile @Nullable Lease surrendered;
-    private boolean refreshed;
+    private volatile boolean refreshed;
     private boolean contending;
     private boolean warned;
     private long acquiredNs;
@@ -203,13 +203,16 @@ public final class LeaderLifecycle
             return;
         }
         if (isStart(event)) {
-            synchronized (this) {
-                refreshed = true;
-            }
+            refreshed = true;
             // A context that starts again starts every container, held back or not.
             followers.holdBack();
             contend();
         }
+    }
+
+    /** Whether the context has finished its first start. The lease doesn't contend before that. */
+    boolean hasRefreshed() {
+        return refreshed;
     }
 
     /** Whether the context has started, for the first time or again. */

@@ -43,6 +43,12 @@ record LeaderOnlyMethod(Class<?> type, Method method) {
                 .toList();
     }
 
+    /** Whether the annotation affects the class only if its bean is post-processed. */
+    static boolean needsPostProcessing(Class<?> type) {
+        return AnnotatedElementUtils.hasAnnotation(type, LeaderOnly.class)
+                || allOf(type).stream().anyMatch(LeaderOnlyMethod::isAdvised);
+    }
+
     /** The method's annotation. That of its class counts for listeners and scheduled methods only. */
     @Nullable
     LeaderOnly annotation() {

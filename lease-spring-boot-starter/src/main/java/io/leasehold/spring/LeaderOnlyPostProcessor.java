@@ -44,8 +44,8 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         implements SmartInitializingSingleton {
     private static final long serialVersionUID = 1L;
 
-    private final transient Map<LeaderOnlyMethod, LeaseListeners> resolved = new ConcurrentHashMap<>();
-    private final transient SkippedMessageWarning skippedMessages = new SkippedMessageWarning();
+    private final transient Map<LeaderOnlyMethod, LeaderLifecycle> resolved = new ConcurrentHashMap<>();
+    private final transient SkippedCallWarnings warnings = new SkippedCallWarnings();
     private final transient ObjectProvider<LeaderLifecycle> leases;
     private final transient Advisor lastCheck = new DefaultPointcutAdvisor(
             new Methods(method -> method.isAdvised() || (method.annotation() != null && method.isListener())),
@@ -88,6 +88,9 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         registry().followers().forEach(this::lifecycle);
         if (registry().isInChild()) {
             findSources(true);
+        }
+        if (interceptsMethods) {
+            registry().warnOfUnprocessedBeans();
         }
         // Later post-processors may have added advice.
         registry().annotatedSingletons().forEach(this::addLastCheck);
@@ -180,15 +183,16 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
 
     private @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LeaderOnlyMethod annotated = methodOf(invocation);
-        LeaseListeners listening = followersOf(annotated);
-        if (termAtWork() != null || registry().handlesMessages(annotated)) {
+        LeaderLifecycle lease = leaseOf(annotated);
+        LeaseListeners listening = lease.followers();
+        if (LeaseListeners.termAtWork() != null || registry().handlesMessages(annotated)) {
             // After a skipped call, the caller would acknowledge or commit work that wasn't done.
             if (!listening.beginRequiredCall()) {
                 throw notHeld(annotated);
             }
         } else if (!listening.beginCall()) {
             annotated.requireSkippable();
-            skippedMessages.skipped(annotated);
+            warnings.skipped(annotated, lease);
             return annotated.method().getReturnType() == Optional.class ? Optional.empty() : null;
         }
         return proceed(invocation, listening);
@@ -196,7 +200,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
 
     /** Throws instead of skipping: the advice around it would commit or cache the result of a skipped call. */
     private @Nullable Object checkAgain(MethodInvocation invocation) throws Throwable {
-        Lease term = termAtWork();
+        Lease term = LeaseListeners.termAtWork();
         if (term != null && term.isHeld()) {
             return invocation.proceed();
         }
@@ -206,7 +210,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
             return invocation.proceed();
         }
         // Without a term, an advice has moved the call to another thread.
-        LeaseListeners listening = followersOf(annotated);
+        LeaseListeners listening = leaseOf(annotated).followers();
         if (term != null || !listening.beginRequiredCall()) {
             throw notHeld(annotated);
         }
@@ -224,7 +228,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     private NotHolderException notHeld(LeaderOnlyMethod method) {
         return new NotHolderException(
                 "The @LeaderOnly method " + method + " was called while this process does not hold the lease '"
-                        + followersOf(method).lease().settings().name() + "'");
+                        + leaseOf(method).name() + "'");
     }
 
     private static LeaderOnlyMethod methodOf(MethodInvocation invocation) {
@@ -233,11 +237,10 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         return new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
     }
 
-    private LeaseListeners followersOf(LeaderOnlyMethod method) {
+    private LeaderLifecycle leaseOf(LeaderOnlyMethod method) {
         return resolved.computeIfAbsent(method, called -> {
             LeaderOnly annotation = called.annotation();
-            return lifecycle(called.toString(), annotation == null ? "" : annotation.value())
-                    .followers();
+            return lifecycle(called.toString(), annotation == null ? "" : annotation.value());
         });
     }
 

@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.beans.factory.support.RootBeanDefinition;
@@ -102,6 +104,33 @@ final class LeaderOnlyRegistry {
             annotatedBeans.add(bean);
         }
         return annotated;
+    }
+
+    /** Finds annotated singletons that bypassed the post-processor. They aren't refused, because mocks in tests do that too. */
+    void warnOfUnprocessedBeans() {
+        Set<String> processed = annotatedBeans.stream().map(AnnotatedBean::name).collect(Collectors.toSet());
+        for (String name : beans.getSingletonNames()) {
+            Object bean = beans.getSingleton(name);
+            if (bean != null
+                    && !processed.contains(name)
+                    && !LeaderOnlyPostProcessor.isGuarded(bean)
+                    && needsPostProcessing(AopUtils.getTargetClass(bean))) {
+                LOG.warn(
+                        "@LeaderOnly has no effect on the bean '{}', so its methods run on every instance. Spring can't"
+                                + " proxy a bean that a BeanPostProcessor needs, or an object that was registered as an"
+                                + " instance. Inject it into the post-processor with @Lazy, or declare it with @Bean",
+                        name);
+            }
+        }
+    }
+
+    private boolean needsPostProcessing(Class<?> type) {
+        try {
+            return isAnnotated.getOrDefault(type, true) && LeaderOnlyMethod.needsPostProcessing(type);
+        } catch (IllegalStateException | LinkageError unloadable) {
+            // The class needs a missing library.
+            return false;
+        }
     }
 
     /**

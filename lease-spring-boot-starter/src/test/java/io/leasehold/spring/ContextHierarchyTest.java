@@ -143,6 +143,25 @@ class ContextHierarchyTest {
                                 .hasMessageContaining("Work would run on every instance")));
     }
 
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void anAnnotationBesideTheContextWithTheLeaseIsWarnedOf(CapturedOutput output) {
+        String warning = "Work run on every instance";
+        new ApplicationContextRunner()
+                .run(parent -> withLease.withParent(parent).run(leases -> {
+                    child(leases, Work.class).run().close();
+                    child(parent, Work.class).run("--lease.enabled=false").close();
+                    child(parent, UnmarkedListener.class).run().close();
+                    assertThat(output).doesNotContain("run on every instance");
+
+                    try (ConfigurableApplicationContext sibling =
+                            child(parent, Work.class).run()) {
+                        child(sibling, UnmarkedListener.class).run().close();
+                    }
+                    assertThat(output).containsOnlyOnce(warning);
+                }));
+    }
+
     private static SpringApplicationBuilder child(ConfigurableApplicationContext parent, Class<?>... beans) {
         return new SpringApplicationBuilder(beans).web(WebApplicationType.NONE).parent(parent);
     }

@@ -1,8 +1,10 @@
 package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
@@ -28,6 +30,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -121,6 +124,52 @@ class FirstCallsTest {
         }
     }
 
+    @Test
+    void aCallBeforeTheElectionIsSkippedWithOneWarning(CapturedOutput output) {
+        LeaderOnlyTest.Work work;
+        try (Replica replica = Replica.start(MemoryStores.lease(), context -> {
+            context.registerBean(LeaderOnlyTest.Work.class);
+            context.registerBean(EarlyWork.class);
+        })) {
+            work = replica.context().getBean(LeaderOnlyTest.Work.class);
+            assertThat(replica.listeners().skippedCalls()).isEqualTo(3);
+            await().until(() -> work.find().isPresent());
+        }
+        assertThat(work.find()).isEmpty();
+
+        assertThat(output)
+                .containsOnlyOnce("Work.run was skipped, because the application hasn't joined the election yet")
+                .containsOnlyOnce("EarlyWork.start was skipped")
+                .doesNotContain("Work.find was skipped");
+    }
+
+    @Test
+    void aListenerOfLeadershipAcquiredSkipsTheCallsOfAnotherLease(@TempDir Path directory) {
+        try (LeaderLease unused = LeaseElsewhere.hold(directory.resolve("orders"))) {
+            new ApplicationContextRunner()
+                    .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
+                    .withPropertyValues(
+                            "lease.leases.orders.ttl=1h",
+                            "lease.leases.invoices.ttl=1h",
+                            "lease.file.path=" + directory)
+                    .withBean(LeaderOnlyTest.OrdersWork.class)
+                    .withInitializer(context -> context.addApplicationListener(ApplicationListener.forPayload(event -> {
+                        if (event instanceof LeadershipAcquired) {
+                            proceed.complete(
+                                    catchThrowable(context.getBean(LeaderOnlyTest.OrdersWork.class)::run) == null);
+                        }
+                    })))
+                    .run(context -> {
+                        assertThat(proceed.join())
+                                .as("the call returns normally")
+                                .isTrue();
+                        assertThat(context.getBean(LeaderOnlyTest.OrdersWork.class)
+                                        .calls())
+                                .isZero();
+                    });
+        }
+    }
+
     private Thread call(Replica replica) {
         Thread caller = new Thread(
                 () -> replica.context().getBean(LeaderOnlyTest.Work.class).give(() -> calls.add("call")));
@@ -161,6 +210,25 @@ class FirstCallsTest {
         proxy.addAdvice((MethodInterceptor)
                 call -> call.getMethod().getName().equals("read") ? read.invoke(call) : call.proceed());
         return (LeaseStore) proxy.getProxy();
+    }
+
+    static class EarlyWork implements SmartLifecycle {
+        EarlyWork(LeaderOnlyTest.Work work) {
+            work.run();
+            work.run();
+        }
+
+        @Override
+        @LeaderOnly
+        public void start() {}
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
+        }
     }
 
     static class StartupWork implements ApplicationRunner {

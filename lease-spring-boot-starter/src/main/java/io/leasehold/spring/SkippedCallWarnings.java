@@ -7,11 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns once for each {@link LeaderOnly} method that is skipped within a listener that isn't guarded. Such calls can't be found
- * at startup. They aren't refused, because they are correct if every instance receives every message.
+ * Warns of a skipped {@link LeaderOnly} call that the leader probably doesn't make either, once for each method and cause. Such
+ * calls can't be found before they are made. Thread-safe.
  */
-final class SkippedMessageWarning {
-    private static final Logger LOG = LoggerFactory.getLogger(SkippedMessageWarning.class);
+final class SkippedCallWarnings {
+    private static final Logger LOG = LoggerFactory.getLogger(SkippedCallWarnings.class);
     private static final List<String> CONTAINER_PACKAGES = List.of(
             "com.google.cloud.pubsub.",
             "io.awspring.cloud.sqs.listener.",
@@ -22,10 +22,19 @@ final class SkippedMessageWarning {
             "org.springframework.kafka.listener.",
             "org.springframework.pulsar.listener.");
 
-    private final Set<LeaderOnlyMethod> warned = ConcurrentHashMap.newKeySet();
+    private final Set<LeaderOnlyMethod> warnedOfStart = ConcurrentHashMap.newKeySet();
+    private final Set<LeaderOnlyMethod> warnedOfListener = ConcurrentHashMap.newKeySet();
 
-    void skipped(LeaderOnlyMethod method) {
-        if (!warned.contains(method) && isInListener() && warned.add(method)) {
+    void skipped(LeaderOnlyMethod method, LeaderLifecycle lease) {
+        if (!lease.hasRefreshed() && warnedOfStart.add(method)) {
+            LOG.warn(
+                    "The @LeaderOnly method {} was skipped, because the application hasn't joined the election yet. A call"
+                            + " during the creation or the start of a bean is skipped on every instance. Call it from an"
+                            + " ApplicationRunner or a listener of LeadershipAcquired instead",
+                    method);
+        }
+        // Not refused, because the call is correct if every instance receives every message.
+        if (!warnedOfListener.contains(method) && isInListener() && warnedOfListener.add(method)) {
             LOG.warn(
                     "The @LeaderOnly method {} was skipped within a listener that runs without the lease. The message is lost"
                             + " unless the leader receives its own copy. Annotate the listener with @LeaderOnly, or name it in"
