@@ -151,7 +151,7 @@ public final class Partition {
         }
         work = Work.GOING_ON;
         try {
-            handler.begin(this);
+            state.fenceAll(() -> handler.begin(this));
         } catch (Throwable e) {
             // Handlers in other languages throw whatever they like.
             failed = true;

@@ -49,6 +49,7 @@ public final class Partitions implements AutoCloseable {
 
         /**
          * Starts the work on a partition, and returns. After an exception, {@link #end} is called, and this again later.
+         * Transactions on the calling thread are fenced, as in {@link Partitions#forEach}.
          *
          * @param partition the partition
          */
@@ -56,7 +57,8 @@ public final class Partitions implements AutoCloseable {
 
         /**
          * Stops the work on a partition, and returns only when it has stopped. Another instance may begin then. If this throws,
-         * the work is assumed to go on, and this is called again.
+         * the work is assumed to go on, and this is called again. Its transactions aren't fenced, because it also has to
+         * run after the partition was lost.
          *
          * @param partition the partition
          */

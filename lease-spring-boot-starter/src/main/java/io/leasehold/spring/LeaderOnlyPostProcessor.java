@@ -107,12 +107,14 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     }
 
     /**
-     * The term for whose leader this thread works.
+     * The term for whose leader this thread works: in a message, an annotated method or a listener of {@link
+     * LeadershipAcquired}.
      *
      * @return null where it does what every instance does
      */
     public @Nullable Lease termAtWork() {
-        return LeaseListeners.termAtWork();
+        Lease term = LeaseListeners.termAtWork();
+        return term != null ? term : TermPreparation.current();
     }
 
     /** See {@link LeaderOnlyRegistry#findSources}. */

@@ -15,7 +15,6 @@ import org.slf4j.LoggerFactory;
 final class TermPreparation {
     private static final Logger LOG = LoggerFactory.getLogger(TermPreparation.class);
 
-    /** The term whose listeners this thread calls. */
     private static final ThreadLocal<@Nullable Lease> PREPARING = new ThreadLocal<>();
 
     private record Pending(Lease term, long begunNs, AtomicBoolean warned) {}
@@ -26,6 +25,11 @@ final class TermPreparation {
     /** Sets how long calls wait, counted from the start of the term. */
     void setTimeout(Duration timeout) {
         this.timeout = timeout;
+    }
+
+    /** The term whose listeners this thread is calling; null for none. */
+    static @Nullable Lease current() {
+        return PREPARING.get();
     }
 
     void run(Lease term, Runnable listeners) {

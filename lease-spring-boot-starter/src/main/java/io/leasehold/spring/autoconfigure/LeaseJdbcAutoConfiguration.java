@@ -24,11 +24,13 @@ import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
+import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.jdbc.datasource.init.ScriptException;
 
@@ -43,6 +45,7 @@ import org.springframework.jdbc.datasource.init.ScriptException;
 @ConditionalOnBean(DataSource.class)
 @ConditionalOnStore(Store.JDBC)
 @EnableConfigurationProperties(LeaseJdbcProperties.class)
+@Import(DatabaseInitializationDependencyConfigurer.class)
 final class LeaseJdbcAutoConfiguration {
     static final String SCRIPTS = "classpath:io/leasehold/jdbc/schema-@@platform@@.sql";
 

@@ -36,17 +36,18 @@ final class FencingCheck {
                 .toList();
     }
 
+    /** @param managers those that exist; empty if all are lazy */
     void run(List<Object> managers) {
-        if (stores.isEmpty()) {
+        if (stores.stream().allMatch(store -> store.transactionalDataSource() == null)) {
             fencing.record(NotFenced.NO_DATABASE);
         }
         for (Object manager : managers) {
             stores.forEach(store -> check(manager, store));
         }
+        String obstacle = managers.isEmpty() ? "the transaction manager is lazy" : "the database doesn't answer";
         LOG.info(
                 "Transactions of the leader: {}",
-                fencing.describe()
-                        .orElse("not known yet whether they are fenced, because the database doesn't answer"));
+                fencing.describe().orElse("not known yet whether they are fenced, because " + obstacle));
     }
 
     private void check(Object manager, StateStore store) {

@@ -25,8 +25,8 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Hears of the begin and the commit of all transactions, and fences those that run in {@link
- * io.leasehold.spring.LeaderOnly} methods, in listeners that follow a lease, or in {@code Partitions.forEach}. No other
- * transaction is changed.
+ * io.leasehold.spring.LeaderOnly} methods, in listeners that follow a lease, in listeners of {@link
+ * io.leasehold.spring.LeadershipAcquired}, or in the work on a partition. No other transaction is changed.
  */
 final class TransactionListener implements TransactionExecutionListener, BeanPostProcessor, SmartInitializingSingleton {
     private final LeaderOnlyPostProcessor leaderOnly;
@@ -58,18 +58,21 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     @Override
     public void afterSingletonsInstantiated() {
         List<Object> managers = new ArrayList<>();
+        boolean anyLazy = false;
         BeanFactory factory = beans;
         while (factory instanceof ConfigurableListableBeanFactory each) {
             for (String name : each.getBeanNamesForType(TransactionManager.class, false, false)) {
                 Object manager = each.getSingleton(name);
                 if (manager != null) {
                     managers.add(postProcessAfterInitialization(manager, name));
+                } else {
+                    anyLazy = true;
                 }
             }
             factory = each.getParentBeanFactory();
         }
         leaderOnly.onWork(this::fence);
-        if (!managers.isEmpty()) {
+        if (anyLazy || !managers.isEmpty()) {
             new FencingCheck(fencing.get(), beans.getBeanProvider(StateStore.class).stream()).run(managers);
         }
     }

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
@@ -18,11 +19,13 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
@@ -98,9 +101,8 @@ class PartitionedLeaseTest {
         void with(Partitions partitions, JdbcTemplate jdbc, TransactionTemplate transaction);
     }
 
-    /** All partitions are here, and so is a table for rows. */
-    private void withDatabase(DatabaseWork work) {
-        runner.withConfiguration(AutoConfigurations.of(
+    private ApplicationContextRunner runnerWithDatabase() {
+        return runner.withConfiguration(AutoConfigurations.of(
                         DataSourceAutoConfiguration.class,
                         DataSourceTransactionManagerAutoConfiguration.class,
                         TransactionAutoConfiguration.class))
@@ -108,17 +110,18 @@ class PartitionedLeaseTest {
                         "lease.store=jdbc",
                         "lease.ttl=1h",
                         "lease.jdbc.initialize-schema=always",
-                        "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1")
-                .run(context -> {
-                    Partitions partitions = context.getBean(Partitions.class);
-                    await().until(() -> partitions.held().size() == 6);
-                    JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
-                    jdbc.execute("create table work (id int)");
-                    work.with(
-                            partitions,
-                            jdbc,
-                            new TransactionTemplate(context.getBean(PlatformTransactionManager.class)));
-                });
+                        "spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+    }
+
+    /** All partitions are here, and so is a table for rows. */
+    private void withDatabase(DatabaseWork work) {
+        runnerWithDatabase().run(context -> {
+            Partitions partitions = context.getBean(Partitions.class);
+            await().until(() -> partitions.held().size() == 6);
+            JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+            jdbc.execute("create table work (id int)");
+            work.with(partitions, jdbc, new TransactionTemplate(context.getBean(PlatformTransactionManager.class)));
+        });
     }
 
     @Test
@@ -137,6 +140,53 @@ class PartitionedLeaseTest {
                     .isInstanceOf(StateFenceException.class);
             assertThat(jdbc.queryForList("select id from work", Integer.class)).isEmpty();
         });
+    }
+
+    /** Is replaced during its first transaction, and writes the row 2 when it stops. */
+    static final class ReplacedHandler implements Partitions.Handler {
+        final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        private final JdbcTemplate jdbc;
+        private final TransactionTemplate transaction;
+        private final StateStore states;
+
+        ReplacedHandler(DataSource database, TransactionTemplate transaction, StateStore states) {
+            this.jdbc = new JdbcTemplate(database);
+            this.transaction = transaction;
+            this.states = states;
+            jdbc.execute("create table work (id int)");
+        }
+
+        @Override
+        public void begin(Partition partition) {
+            if (!failure.isDone()) {
+                failure.complete(catchThrowable(() -> transaction.executeWithoutResult(status -> {
+                    jdbc.update("insert into work values (1)");
+                    states.open(states.head().epoch() + 1, "successor", "jdbc:lease/feeds-0");
+                })));
+            }
+        }
+
+        @Override
+        public void end(Partition partition) {
+            transaction.executeWithoutResult(status -> jdbc.update("insert into work values (2)"));
+        }
+
+        List<Integer> rows() {
+            return jdbc.queryForList("select id from work", Integer.class);
+        }
+    }
+
+    @Test
+    void aHandlerIsFencedWhenItBeginsAndCanStillCleanUpWhenItEnds() {
+        runnerWithDatabase()
+                .withPropertyValues("lease.leases.feeds.partitions=1")
+                .withBean(ReplacedHandler.class)
+                .run(context -> {
+                    ReplacedHandler handler = context.getBean(ReplacedHandler.class);
+
+                    assertThat(handler.failure.join()).isInstanceOf(StateFenceException.class);
+                    await().untilAsserted(() -> assertThat(handler.rows()).containsOnly(2));
+                });
     }
 
     @Test

@@ -4,11 +4,14 @@ import static io.leasehold.spring.transaction.OrderApplication.lead;
 import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
+import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.state.StateFenceException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -22,9 +25,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationListener;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -62,6 +67,54 @@ class FencingTest {
         lead(
                 runner(() -> new LazyConnectionDataSourceProxy(new DriverManagerDataSource(url)), url),
                 OrderApplication::assertFenced);
+    }
+
+    @Test
+    void aTransactionOfAListenerOfLeadershipAcquiredIsFenced() {
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        runner(url)
+                .withInitializer(context -> context.addApplicationListener(ApplicationListener.forPayload(event -> {
+                    if (event instanceof LeadershipAcquired acquired && acquired.epoch() == 1) {
+                        OrderApplication leader = new OrderApplication(context);
+                        leader.jdbc().execute("create table orders (number int primary key)");
+                        failure.complete(catchThrowable(
+                                () -> context.getBean(TransactionTemplate.class).executeWithoutResult(status -> {
+                                    leader.insert(1);
+                                    leader.takeOver();
+                                })));
+                    }
+                })))
+                .run(context -> {
+                    assertThat(failure.join()).isInstanceOf(StateFenceException.class);
+                    assertThat(new OrderApplication(context).orders()).isEmpty();
+                });
+    }
+
+    @Test
+    void aLazyTransactionManagerIsReportedAtStartup(CapturedOutput log) {
+        lead(
+                runner(url)
+                        .withInitializer(context ->
+                                context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor())),
+                leader -> {
+                    assertThat(log)
+                            .containsOnlyOnce("Transactions of the leader: not known yet whether they are fenced")
+                            .contains("the transaction manager is lazy");
+
+                    leader.store(1, () -> {});
+                    assertThat(leader.health()).isEqualTo("fenced");
+                });
+    }
+
+    @Test
+    void aStateInFilesIsReportedWithALazyTransactionManager(@TempDir Path directory, CapturedOutput log) {
+        lead(
+                runner(url)
+                        .withPropertyValues("lease.state.path=" + directory.resolve("state"))
+                        .withInitializer(context ->
+                                context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor())),
+                leader -> assertThat(log)
+                        .containsOnlyOnce("Transactions of the leader: not fenced: " + NotFenced.NO_DATABASE.reason()));
     }
 
     @Test
