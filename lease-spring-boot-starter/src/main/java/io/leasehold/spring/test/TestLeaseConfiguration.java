@@ -3,13 +3,13 @@ package io.leasehold.spring.test;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.TestSlice;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 
 /**
  * Keeps the leases of an application in memory, as {@link TestLeases}. Imported by {@link LeaseTest}; may be imported without JUnit.
@@ -21,10 +21,8 @@ public class TestLeaseConfiguration {
 
     @Bean
     TestLeases testLeases(
-            ObjectProvider<LeaderLifecycle> lifecycles,
-            ObjectProvider<Partitions> partitions,
-            Environment environment) {
-        return new TestLeases(lifecycles, partitions, environment);
+            ObjectProvider<LeaderLifecycle> lifecycles, ObjectProvider<Partitions> partitions, BeanFactory beans) {
+        return new TestLeases(lifecycles, partitions, beans);
     }
 
     @Bean

@@ -12,23 +12,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.core.env.Environment;
 
 /** The leases of an application that has several, each moved by hand. Safe for use by several threads. */
 public final class TestLeases implements LeaseStores {
     private final ObjectProvider<LeaderLifecycle> lifecycles;
     private final ObjectProvider<Partitions> partitions;
-    private final Environment environment;
+    private final BeanFactory beans;
     private final Map<String, TestLease> leases = new ConcurrentHashMap<>();
 
-    TestLeases(
-            ObjectProvider<LeaderLifecycle> lifecycles,
-            ObjectProvider<Partitions> partitions,
-            Environment environment) {
+    TestLeases(ObjectProvider<LeaderLifecycle> lifecycles, ObjectProvider<Partitions> partitions, BeanFactory beans) {
         this.lifecycles = lifecycles;
         this.partitions = partitions;
-        this.environment = environment;
+        this.beans = beans;
     }
 
     /**
@@ -83,11 +80,11 @@ public final class TestLeases implements LeaseStores {
                 : made(settings.name()).stateStore();
     }
 
-    /** An application under test has all partitions of a lease. */
+    /** An application under test has all partitions of a lease. Asks for the bean, because the property has many spellings. */
     private boolean isPartitioned(LeaseSettings settings) {
         String name = settings.name();
         int dash = name.lastIndexOf('-');
-        return dash > 0 && environment.containsProperty("lease.leases[" + name.substring(0, dash) + "].partitions");
+        return dash > 0 && beans.containsBean("leasehold." + name.substring(0, dash) + ".partitionsLifecycle");
     }
 
     private TestLease made(String name) {
