@@ -24,14 +24,24 @@ final class ServerWarnings {
                 // MariaDB's 3 is as durable as 1.
                 warnOfLoss(session, setting, "select @@global." + setting, Set.of("0", "2"), "1");
             }
-            case H2 ->
-                LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
-                        + " A new leader that needs those rows has to wait");
+            case H2 -> warnOfH2(session);
             case OTHER ->
                 LOG.warn(
                         "Leasehold is not tested with the database {}. Its statements may fail there, and a frozen leader's"
                                 + " transaction may block the takeover. Use PostgreSQL, MySQL, MariaDB or H2, or another store",
                         DatabaseProduct.describe(session.connection()));
+        }
+    }
+
+    /** Spring Boot falls back to H2 in memory if no URL is set. */
+    private static void warnOfH2(Session session) throws SQLException {
+        if (String.valueOf(session.connection().getMetaData().getURL()).startsWith("jdbc:h2:mem:")) {
+            LOG.warn("The lease's database is H2 in the memory of this process. Other instances don't share it, so each"
+                    + " of them can lead, and a restart loses the state. Outside of tests, use a database that all instances"
+                    + " reach (spring.datasource.url)");
+        } else {
+            LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
+                    + " A new leader that needs those rows has to wait");
         }
     }
 

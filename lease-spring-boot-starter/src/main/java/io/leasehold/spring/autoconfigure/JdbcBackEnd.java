@@ -14,11 +14,13 @@ import javax.sql.DataSource;
 final class JdbcBackEnd extends ServerBackEnd {
     private final LeaseJdbcProperties properties;
     private final DataSource dataSource;
+    private final LeakDetectionWarning leakDetection;
     private final Map<JdbcStores.Options, JdbcStores> stores = new ConcurrentHashMap<>();
 
     JdbcBackEnd(LeaseJdbcProperties properties, DataSource dataSource) {
         this.properties = properties;
         this.dataSource = dataSource;
+        this.leakDetection = new LeakDetectionWarning(dataSource);
     }
 
     @Override
@@ -28,6 +30,8 @@ final class JdbcBackEnd extends ServerBackEnd {
 
     @Override
     LeaseStore newLeaseStore(LeaseSettings settings) {
+        // JdbcStores exchanges its connection after twice the timeout.
+        leakDetection.check(timeout(settings).multipliedBy(2));
         return stores(settings).lease(settings.name());
     }
 

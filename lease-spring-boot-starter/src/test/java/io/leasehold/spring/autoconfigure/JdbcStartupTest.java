@@ -1,15 +1,20 @@
 package io.leasehold.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.RETURNS_DEEP_STUBS;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.store.LeaseStore;
+import java.nio.file.Path;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -20,6 +25,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 /** What the start says about an unsuitable data source. */
 @ExtendWith(OutputCaptureExtension.class)
 class JdbcStartupTest {
+    private static final String IN_MEMORY = "is H2 in the memory of this process";
+
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class))
             .withConfiguration(StarterAutoConfigurations.all())
@@ -35,6 +42,31 @@ class JdbcStartupTest {
                     assertThat(log.getAll().contains("pool has a maximum size of 1"))
                             .isEqualTo(size == 1);
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "2000, true", "7999, true", "8000, false"})
+    void aLeakThresholdThatTheKeptConnectionExceedsIsReported(int threshold, boolean reported, CapturedOutput log) {
+        runner.withPropertyValues(
+                        "lease.renew-interval=5s", "spring.datasource.hikari.leak-detection-threshold=" + threshold)
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    assertThat(log.getAll().contains("leak-detection-threshold to 8000 or more"))
+                            .isEqualTo(reported);
+                });
+    }
+
+    @Test
+    void theDefaultDatabaseInMemoryIsReported(CapturedOutput log) {
+        runner.run(context -> await().untilAsserted(() -> assertThat(log).containsOnlyOnce(IN_MEMORY)));
+    }
+
+    @Test
+    void aDatabaseInAFileIsNotReported(@TempDir Path directory, CapturedOutput log) {
+        runner.withPropertyValues("spring.datasource.url=jdbc:h2:" + directory.resolve("orders"))
+                .run(context -> context.getBean(LeaseStore.class).check());
+
+        assertThat(log).contains("On H2").doesNotContain(IN_MEMORY);
     }
 
     @Test

@@ -1,0 +1,55 @@
+package io.leasehold.spring.autoconfigure;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.jdbc.DataSourceUnwrapper;
+import org.springframework.util.ClassUtils;
+
+/** Warns once if HikariCP will report the connection that a lease keeps as a leak. Thread-safe. */
+final class LeakDetectionWarning {
+    private static final Logger LOG = LoggerFactory.getLogger(LeakDetectionWarning.class);
+
+    /** An idle connection is exchanged up to two seconds late, and then the next one has to be borrowed. */
+    private static final Duration MARGIN = Duration.ofSeconds(3);
+
+    private final DataSource dataSource;
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    LeakDetectionWarning(DataSource dataSource) {
+        this.dataSource = dataSource;
+    }
+
+    /** @param kept how long a lease keeps a connection before it exchanges it */
+    void check(Duration kept) {
+        long thresholdMs = isPresent("com.zaxxer.hikari.HikariDataSource")
+                        && isPresent("org.springframework.boot.jdbc.DataSourceUnwrapper")
+                ? Hikari.thresholdMs(dataSource)
+                : 0;
+        long neededMs = kept.plus(MARGIN).toMillis();
+        if (thresholdMs > 0 && thresholdMs < neededMs && warned.compareAndSet(false, true)) {
+            LOG.warn(
+                    "HikariCP reports a leak after {} ms, and the lease keeps each connection for about {} ms. These"
+                            + " reports are harmless. To avoid them, set spring.datasource.hikari.leak-detection-threshold to"
+                            + " {} or more",
+                    thresholdMs,
+                    kept.toMillis(),
+                    neededMs);
+        }
+    }
+
+    private static boolean isPresent(String type) {
+        return ClassUtils.isPresent(type, LeakDetectionWarning.class.getClassLoader());
+    }
+
+    /** Loaded only if the optional classes are present. */
+    private static final class Hikari {
+        static long thresholdMs(DataSource dataSource) {
+            HikariDataSource pool = DataSourceUnwrapper.unwrap(dataSource, HikariDataSource.class);
+            return pool == null ? 0 : pool.getLeakDetectionThreshold();
+        }
+    }
+}
