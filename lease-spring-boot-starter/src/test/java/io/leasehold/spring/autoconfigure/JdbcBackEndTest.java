@@ -15,6 +15,7 @@ import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.WriteOutcome;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import javax.sql.DataSource;
 import org.h2.tools.Server;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
@@ -363,10 +365,11 @@ class JdbcBackEndTest {
     @ParameterizedTest
     @ValueSource(strings = {"lease.name=orders", "lease.leases.orders.ttl=30s"})
     @ExtendWith(OutputCaptureExtension.class)
-    void atAShutdownEveryConnectionIsGivenBackBeforeThePoolIsClosed(String property, CapturedOutput output) {
+    void atAShutdownEveryConnectionIsGivenBackBeforeThePoolIsClosed(
+            String property, @TempDir Path files, CapturedOutput output) {
         CountingPool.MISSING.set(-1);
         runner.withUserConfiguration(CountingPool.class)
-                .withPropertyValues(property)
+                .withPropertyValues(property, "spring.datasource.url=jdbc:h2:" + files.resolve("orders"))
                 .run(context -> await().until(context.getBean(LeaderLease.class)::isHeld));
         assertThat(CountingPool.MISSING).hasValue(0);
         assertThat(output).doesNotContain("WARN");
