@@ -1,6 +1,6 @@
 package io.leasehold;
 
-import io.leasehold.internal.Json;
+import io.leasehold.internal.json.Json;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
 import java.util.HashMap;

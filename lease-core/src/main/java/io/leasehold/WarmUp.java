@@ -1,7 +1,7 @@
 package io.leasehold;
 
 import io.leasehold.LeaseStatus.Phase;
-import io.leasehold.internal.Json;
+import io.leasehold.internal.json.Json;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStore;

@@ -73,7 +73,7 @@ final class MutantSource {
         }
         List<Path> sources = new ArrayList<>();
         for (Map.Entry<String, String> file : changed.entrySet()) {
-            Path source = output.resolve("src").resolve(file.getKey());
+            Path source = output.resolve("src").resolve(file.getKey()).normalize();
             Files.createDirectories(source.getParent());
             sources.add(Files.writeString(source, file.getValue()));
         }

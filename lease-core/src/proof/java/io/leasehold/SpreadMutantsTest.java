@@ -117,10 +117,14 @@ class SpreadMutantsTest {
                 changed(
                         "A_COMMIT_THAT_HAD_BEGUN_PASSES_THE_SEAL",
                         "PartitionState.java",
-                        "if (!commits.enter()) {",
-                        "if (!commits.enter() && partition.epoch() < 0) {"),
-                changed("A_CLOSED_GATE_LETS_IN", "Gate.java", "if (closed.get()) { leave(); return false; }", ""),
-                changed("A_GATE_CLOSES_ON_WHAT_IS_INSIDE", "Gate.java", "inside.awaitAdvance(0);", ""),
+                        "if (!commits.tryBegin()) {",
+                        "if (!commits.tryBegin() && partition.epoch() < 0) {"),
+                changed("A_CLOSED_GATE_LETS_IN", "../internal/InFlight.java", "if (closed) { return false; }", ""),
+                changed(
+                        "A_GATE_CLOSES_ON_WHAT_IS_INSIDE",
+                        "../internal/InFlight.java",
+                        "closed = true; awaitNone();",
+                        "closed = true;"),
                 changed(
                         "A_STATE_IS_READ_THAT_NOBODY_HAS_SEEDED",
                         "LeaseSeat.java",

@@ -123,7 +123,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule JACKSON_IN_ONE_PLACE = noClasses()
             .that()
-            .resideOutsideOfPackage("io.leasehold.internal")
+            .resideOutsideOfPackage("io.leasehold.internal.json")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("tools.jackson..", "com.fasterxml..")

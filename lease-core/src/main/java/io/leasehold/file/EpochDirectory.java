@@ -1,8 +1,8 @@
 package io.leasehold.file;
 
-import io.leasehold.internal.Json;
-import io.leasehold.internal.Json.Marker;
-import io.leasehold.internal.Json.UnreadableException;
+import io.leasehold.internal.json.Json;
+import io.leasehold.internal.json.Json.Marker;
+import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.store.LeaseSnapshot;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

@@ -1,8 +1,8 @@
 package io.leasehold.file;
 
-import io.leasehold.internal.Json;
-import io.leasehold.internal.Json.Segment;
-import io.leasehold.internal.Json.UnreadableException;
+import io.leasehold.internal.json.Json;
+import io.leasehold.internal.json.Json.Segment;
+import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;

@@ -1,7 +1,7 @@
 package io.leasehold.file;
 
-import io.leasehold.internal.Json;
-import io.leasehold.internal.Json.UnreadableException;
+import io.leasehold.internal.json.Json;
+import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.store.LeaseRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.internal.DatabaseProduct;
-import io.leasehold.internal.Json;
-import io.leasehold.internal.Json.UnreadableException;
+import io.leasehold.internal.json.Json;
+import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;

@@ -2,7 +2,7 @@ package io.leasehold.kubernetes;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
-import io.leasehold.internal.Json;
+import io.leasehold.internal.json.Json;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;

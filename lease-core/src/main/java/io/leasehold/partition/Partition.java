@@ -1,6 +1,7 @@
 package io.leasehold.partition;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.InFlight;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.Transactions;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,7 +29,7 @@ public final class Partition {
     private final long epoch;
     private final Seat.Term term;
     private final PartitionState state;
-    private final Gate uses = new Gate();
+    private final InFlight uses = new InFlight();
     private final AtomicBoolean called = new AtomicBoolean();
     private volatile Work work = Work.NOT_BEGUN;
     private volatile boolean ending;
@@ -179,7 +180,7 @@ public final class Partition {
 
     /** Lets the work wait for an action, unless it is to stop. */
     void use(Consumer<Partition> action) {
-        if (isEnding() || !uses.enter()) {
+        if (isEnding() || !uses.tryBegin()) {
             return;
         }
         try {
@@ -187,7 +188,7 @@ public final class Partition {
                 state.fenceAll(() -> action.accept(this));
             }
         } finally {
-            uses.leave();
+            uses.end();
         }
     }
 }

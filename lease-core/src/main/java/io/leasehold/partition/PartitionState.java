@@ -1,6 +1,7 @@
 package io.leasehold.partition;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.InFlight;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
@@ -21,7 +22,7 @@ final class PartitionState implements LeaderState, Transactions.TermState {
     private final Transactions.TermState seat;
     private final Transactions transactions;
     private final String prefix;
-    private final Gate commits = new Gate();
+    private final InFlight commits = new InFlight();
 
     PartitionState(Partition partition, Transactions.TermState seat, Transactions transactions) {
         this.partition = partition;
@@ -124,7 +125,7 @@ final class PartitionState implements LeaderState, Transactions.TermState {
                 return true;
             });
         } finally {
-            commits.leave();
+            commits.end();
         }
     }
 
@@ -138,20 +139,20 @@ final class PartitionState implements LeaderState, Transactions.TermState {
                     .unsettled()
                     .repeat(prefixed(entries), all -> seat.join(transaction, all, prefixed(removals)));
         } catch (RuntimeException | Error e) {
-            commits.leave();
+            commits.end();
             throw e;
         }
         return committed -> {
             try {
                 ending.ended(committed);
             } finally {
-                commits.leave();
+                commits.end();
             }
         };
     }
 
     private void enter() {
-        if (!commits.enter()) {
+        if (!commits.tryBegin()) {
             throw new NotHolderException(partition + ": cannot commit, it was given to another instance");
         }
     }

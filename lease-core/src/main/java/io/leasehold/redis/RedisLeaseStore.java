@@ -1,7 +1,7 @@
 package io.leasehold.redis;
 
-import io.leasehold.internal.Json;
-import io.leasehold.internal.Json.UnreadableException;
+import io.leasehold.internal.json.Json;
+import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;

@@ -1,6 +1,6 @@
 package io.leasehold.redis;
 
-import io.leasehold.internal.Json.UnreadableException;
+import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;

@@ -1,6 +1,7 @@
 package io.leasehold.partition;
 
 import io.leasehold.Hunt;
+import io.leasehold.internal.InFlightTest;
 import io.leasehold.partition.SpreadSearch.Beginning;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,7 +24,7 @@ public final class SpreadHunt implements Hunt {
                     () -> new UnsettledTest()
                             .aTurnIsAddedAndSettledWhenTheCommitsBeforeAreOverAndNoOtherWaitsForThat(adds));
         }
-        trials.put("GateTest", () -> new GateTest().closingWaitsForWhatIsInsideAndLetsNothingElseIn());
+        trials.put("InFlightTest", () -> new InFlightTest().closingWaitsForWhatIsInsideAndLetsNothingElseIn());
         trials.put("LeaseSeatTest", () -> new LeaseSeatTest().aStateIsNotReadWhileAnotherInstanceOpensIt());
         for (Beginning beginning : Beginning.values()) {
             trials.put(beginning + ", one disturbance", () -> new SpreadSearch(beginning, 3, 1).all());

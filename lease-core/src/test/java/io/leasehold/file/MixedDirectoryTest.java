@@ -3,7 +3,7 @@ package io.leasehold.file;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.internal.Json;
+import io.leasehold.internal.json.Json;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseRecords;
 import io.leasehold.store.LeaseSnapshot;

@@ -9,7 +9,7 @@ import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseSpec;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseSpecBuilder;
-import io.leasehold.internal.Json;
+import io.leasehold.internal.json.Json;
 import io.leasehold.store.LeaseRecord;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

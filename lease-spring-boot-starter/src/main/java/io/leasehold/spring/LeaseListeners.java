@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
+import io.leasehold.internal.InFlight;
 import io.leasehold.spring.ListenersStatus.Stage;
 import java.util.Collection;
 import java.util.List;

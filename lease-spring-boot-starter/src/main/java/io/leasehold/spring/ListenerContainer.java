@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.InFlight;
 import io.leasehold.spring.internal.Causes;
 import io.leasehold.state.StateFenceException;
 import java.time.Duration;

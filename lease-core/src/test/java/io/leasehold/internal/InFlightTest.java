@@ -1,4 +1,4 @@
-package io.leasehold.spring;
+package io.leasehold.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class InFlightTest {
+public class InFlightTest {
     private final InFlight work = new InFlight();
     private final CompletableFuture<Boolean> interruptedAfterwards = new CompletableFuture<>();
     private final Thread waiting = new Thread(() -> {
@@ -42,6 +42,21 @@ class InFlightTest {
 
         work.end();
         assertThat(interruptedAfterwards.join()).isTrue();
+    }
+
+    @Test
+    public void closingWaitsForWhatIsInsideAndLetsNothingElseIn() throws InterruptedException {
+        assertThat(work.tryBegin()).isTrue();
+        Thread closing = new Thread(work::close);
+        closing.start();
+        await().until(closing::getState, state -> state == Thread.State.WAITING || state == Thread.State.TERMINATED);
+
+        assertThat(closing.isAlive()).isTrue();
+        assertThat(work.tryBegin()).isFalse();
+
+        work.end();
+        closing.join();
+        assertThat(work.tryBegin()).isFalse();
     }
 
     private void awaitThatItWaits() {

@@ -1,4 +1,4 @@
-package io.leasehold.internal;
+package io.leasehold.internal.json;
 
 import io.leasehold.state.StateRecord;
 import io.leasehold.store.LeaseRecord;
