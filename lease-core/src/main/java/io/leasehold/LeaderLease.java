@@ -1,31 +1,40 @@
 package io.leasehold;
 
+import io.leasehold.internal.HolderIds;
+import io.leasehold.internal.crash.CrashDetectors;
+import io.leasehold.internal.election.Candidate;
+import io.leasehold.internal.election.Election;
+import io.leasehold.internal.election.ElectionRunner;
+import io.leasehold.internal.election.LeaseMemory;
+import io.leasehold.internal.election.ListenerNotifier;
+import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.election.StoreValidator;
+import io.leasehold.internal.state.FencedState;
+import io.leasehold.internal.telemetry.LeaseCounters;
+import io.leasehold.internal.telemetry.Observers;
+import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
 import io.leasehold.store.LeaseStoreException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * Contends for a lease, and keeps exactly one of the processes that do active. Safe for use by several threads.
+ * Takes part in the leader election for one lease. Thread-safe.
  *
- * <p>After {@link #start()} this process is a standby; when it acquires the lease its listeners are told, and when the term
- * ends, for whatever reason, they are told again, in strict pairs. The guarantees, and what is not guaranteed, are in the
- * package's documentation.
+ * <p>After {@link #start()}, this process is a standby. Its listeners are called when it becomes the leader, and again
+ * when the term ends for any reason. The package's documentation says what is guaranteed and what isn't.
  *
- * <p>Several leases in one process share one timer and a pool of workers; a thread is held only by work that blocks.
+ * <p>All leases of a process share one timer thread and a pool of workers. An idle lease needs no thread of its own.
  */
 public final class LeaderLease implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLease.class);
@@ -36,23 +45,22 @@ public final class LeaderLease implements AutoCloseable {
     private final @Nullable StateStore stateStore;
     private final LeaseMemory memory;
     private final LeaseCounters counters = new LeaseCounters();
-    private final ListenerCalls listeners = new ListenerCalls();
+    private final ListenerNotifier listeners = new ListenerNotifier();
     private final Observers observers = new Observers();
     private final LeaderState currentState = new CurrentState();
     private final String firstHolder;
-    private final List<CrashDetector> crashDetectors =
-            new CopyOnWriteArrayList<>(List.of(new HostProcess(Path.of("/proc"))));
+    private final CrashDetectors crashDetectors = CrashDetectors.defaults();
     private Transactions transactions = Transactions.NONE;
     private Logger log = LOG;
-    private volatile LeaseThreads threads = LeaseThreads.SHARED;
-    private volatile @Nullable LeaseRunner runner;
+    private volatile Scheduler scheduler = Scheduler.SHARED;
+    private volatile @Nullable ElectionRunner runner;
 
     /**
-     * A lease that does not contend yet.
+     * Creates a lease that isn't started yet.
      *
-     * @param settings the settings
-     * @param leaseStore what the lease is kept in
-     * @param stateStore what the state is kept in; null for a lease without state
+     * @param settings the name and the timing
+     * @param leaseStore stores the lease record
+     * @param stateStore stores the checkpoints; null for a lease without a state
      */
     public LeaderLease(LeaseSettings settings, LeaseStore leaseStore, @Nullable StateStore stateStore) {
         this.settings = settings;
@@ -63,10 +71,10 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Adds a listener. Allowed until the lease is started.
+     * Adds a listener.
      *
-     * @param listener the listener
-     * @throws IllegalStateException when the lease is started
+     * @param listener starts and stops the work of each term
+     * @throws IllegalStateException if the lease is started
      */
     public synchronized void addListener(LeaseListener listener) {
         requireNotStarted("listeners");
@@ -74,10 +82,10 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Adds an observer. Allowed until the lease is started.
+     * Adds an observer.
      *
-     * @param observer the observer
-     * @throws IllegalStateException when the lease is started
+     * @param observer receives every operation, for example to trace it
+     * @throws IllegalStateException if the lease is started
      */
     public synchronized void addObserver(LeaseObserver observer) {
         requireNotStarted("observers");
@@ -85,30 +93,33 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Lets commits of the state be part of the application's transactions, from the next start on.
+     * Lets commits of the state join the application's transactions, from the next start on.
      *
-     * @param known the transactions of the framework that the application uses
+     * @param known the adapter for the application's transaction framework
      */
     public synchronized void joinTransactions(Transactions known) {
         transactions = known;
     }
 
     /** Replaces the clock and the threads, so that a test can move time by hand. Call it before the first start. */
-    void runOn(LeaseThreads own) {
-        threads = own;
+    void runOn(Scheduler own) {
+        scheduler = own;
     }
 
-    /** Stops logging who leads, from the next start on. For a lease that is a part of something which logs that itself. */
+    /**
+     * Stops logging who leads, from the next start on. Use it if the lease is part of a component that logs this
+     * itself.
+     */
     public synchronized void logWarningsOnly() {
         log = NOPLogger.NOP_LOGGER;
     }
 
     /**
-     * Adds a detector that can find out whether a leader's process has ended, so that this process can take over at once.
-     * Processes on the same Linux host find that out by themselves. Allowed until the lease is started.
+     * Adds a detector that finds out whether a leader's process has ended, so that this process can take over at once.
+     * Crashes on the same Linux host are detected without one.
      *
-     * @param detector the detector; the other instances need one of its kind, too
-     * @throws IllegalStateException when the lease is started
+     * @param detector the other instances need a detector of the same kind
+     * @throws IllegalStateException if the lease is started
      */
     public synchronized void addCrashDetector(CrashDetector detector) {
         requireNotStarted("crash detectors");
@@ -126,21 +137,29 @@ public final class LeaderLease implements AutoCloseable {
         if (isStarted()) {
             throw new IllegalStateException("Lease " + settings.name() + " is started; disable crash detection before");
         }
-        memory.disableCrashDetection();
+        crashDetectors.disable();
     }
 
     /**
-     * Begins to contend, and returns at once. Does nothing where it contends already. Allowed again after a close; each start
-     * is another holder, with an id of its own.
+     * Joins the election, and returns at once. Does nothing if the lease is started. A closed lease can be started
+     * again, and then gets a new holder id.
      */
     public synchronized void start() {
         if (isStarted()) {
             return;
         }
         String holder = runner == null ? firstHolder : HolderIds.newHolderId(settings.holderPrefix());
-        LeaseRunner next = new LeaseRunner(newContext(holder, memory, crashDetectors), threads);
+        Election election = new Election(
+                new Candidate(settings, holder, leaseStore, stateStore, scheduler.clock(), memory),
+                new Telemetry(counters, observers, log),
+                listeners,
+                crashDetectors,
+                transactions,
+                scheduler.workers(),
+                Lease::new);
+        ElectionRunner next = new ElectionRunner(election, scheduler);
         log.info("Lease {}: {} joined the leader election at {}", settings.name(), holder, leaseStore.location());
-        LeaseRunner before = runner;
+        ElectionRunner before = runner;
         runner = next;
         try {
             next.start();
@@ -149,24 +168,6 @@ public final class LeaderLease implements AutoCloseable {
             runner = before;
             throw e;
         }
-    }
-
-    private synchronized LeaseContext newContext(String holder, LeaseMemory known, List<CrashDetector> detectors) {
-        return new LeaseContext(
-                settings,
-                holder,
-                leaseStore,
-                stateStore,
-                threads.clock(),
-                known,
-                counters,
-                listeners,
-                observers,
-                threads.workers(),
-                threads.begins(),
-                transactions,
-                log,
-                detectors);
     }
 
     /**
@@ -183,34 +184,34 @@ public final class LeaderLease implements AutoCloseable {
             stateStore.check();
             Map<String, String> unused = stateStore.snapshot();
         }
-        LeaseContext context = newContext(firstHolder, new LeaseMemory(settings.ttl()), List.of());
-        new Standby(context, new CrashWatch(context, () -> {}), (claim, session) -> {}).check();
+        LeaseMemory fresh = new LeaseMemory(settings.ttl());
+        new StoreValidator(new Candidate(settings, firstHolder, leaseStore, stateStore, scheduler.clock(), fresh))
+                .check();
     }
 
     /**
-     * Begins to give the lease up, where it is held, and returns at once: the listeners stop, the lease is released when they
-     * have, and another can claim it. This process contends again after a ttl, or when another has led.
+     * Steps down if this process leads, and returns at once. The listeners stop, and then the lease is released. This
+     * process contends again after a ttl, or as soon as another instance has led.
      */
     public void stepDown() {
-        LeaseRunner now = runner;
+        ElectionRunner now = runner;
         if (now != null) {
             now.election().stepDown();
         }
     }
 
     /**
-     * Lets this process rest, for example before maintenance: it gives the lease up if it holds it, and doesn't lead before the
-     * time is over, even if nobody else does. It stays a standby. This object remembers the rest when it is closed and started
-     * again.
+     * Keeps this process from leading for some time, for example before maintenance. It steps down if it leads, and
+     * stays a standby even if no other instance leads. The time keeps running if the lease is closed and started again.
      *
-     * @param time how long, from now on; zero ends the rest
-     * @throws IllegalArgumentException when the time is negative or longer than 365 days
+     * @param time counted from now; zero lets the process lead again
+     * @throws IllegalArgumentException if the time is negative or longer than 365 days
      */
     public void rest(Duration time) {
         if (time.isNegative() || time.compareTo(LONGEST_REST) > 0) {
             throw new IllegalArgumentException("A rest of " + time + " isn't possible. Choose from 0 to 365 days");
         }
-        memory.rest(threads.clock(), time);
+        memory.rest(scheduler.clock(), time);
         if (time.isZero()) {
             log.info("Lease {}: this instance may lead again", settings.name());
         } else {
@@ -220,24 +221,22 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Lets other instances claim the lease before this one, or ends that. This process then claims it only if nobody else does
-     * for a renew interval. If it holds the lease, it keeps it. This is for sharing several leases among the instances.
+     * Gives other instances a head start: this process claims a vacant lease only after one renew interval. If it
+     * leads, it keeps the lease. Use it to spread several leases over the instances.
      *
-     * @param first whether others go first
+     * @param first false ends the head start
      */
     public void letOthersGoFirst(boolean first) {
         memory.letOthersGoFirst(first);
-        LeaseRunner now = runner;
+        ElectionRunner now = runner;
         if (now != null) {
             now.wake();
         }
     }
 
     /**
-     * Whether this process holds the lease now. It costs one volatile read and two clock reads; no I/O, no lock.
-     *
-     * @return true until the term's deadline, whatever any thread is doing
-     * @see Lease#isHeld()
+     * {@return whether this process leads now} It is false from the term's deadline on, even if the store hangs. Needs
+     * no I/O and no lock.
      */
     public boolean isHeld() {
         Lease lease = lease();
@@ -245,31 +244,25 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * The epoch of the current term: the fencing token for whoever can check it.
+     * {@return the epoch (fencing token) of the current term}
      *
-     * @return the epoch
-     * @throws NotHolderException where the lease is not held
+     * @throws NotHolderException if this process doesn't lead
      */
     public long requireEpoch() {
         return requireCurrent().epoch();
     }
 
-    /**
-     * The current term.
-     *
-     * @return the term that is held now, or empty
-     */
+    /** {@return the current term, or empty if this process doesn't lead} */
     public Optional<Lease> current() {
         Lease lease = lease();
         return lease != null && lease.isHeld() ? Optional.of(lease) : Optional.empty();
     }
 
     /**
-     * The state of whatever term is current at each call. Where work may outlive its term in this process, use {@link
-     * Lease#state()}, which refuses once that one term has ended.
+     * {@return a view of the state that uses the current term at each call} If work may outlive its term, use {@link
+     * Lease#state()}, which stops working when that term ends.
      *
-     * @return the state
-     * @throws IllegalStateException when the lease was made without a state store
+     * @throws IllegalStateException if the lease has no state store
      */
     public LeaderState state() {
         if (stateStore == null) {
@@ -293,61 +286,42 @@ public final class LeaderLease implements AutoCloseable {
      * @throws IllegalStateException if the lease has no state store
      */
     public void replaceState(Map<String, String> entries) {
-        TermState state = requireCurrent().termState();
-        if (state == null) {
-            throw new IllegalStateException("Lease " + settings.name() + " has no state store");
-        }
-        state.replace(entries);
+        ((FencedState) requireCurrent().state()).replace(entries);
     }
 
-    /**
-     * How this process stands. Costs no I/O.
-     *
-     * @return a snapshot
-     */
+    /** {@return a snapshot of the election} Needs no I/O. */
     public LeaseStatus status() {
-        LeaseRunner now = runner;
+        ElectionRunner now = runner;
         return now == null
                 ? LeaseStatus.notStarted(firstHolder)
                 : now.election().status();
     }
 
-    /**
-     * What has happened since this object was made. Costs no I/O.
-     *
-     * @return a snapshot
-     */
+    /** {@return the counts since this object was created} Needs no I/O. */
     public LeaseCounts counts() {
         return counters.counts();
     }
 
-    /**
-     * Where the lease is kept.
-     *
-     * @return the store's name for the place
-     */
+    /** {@return the lease store's description of where the lease is} */
     public String location() {
         return leaseStore.location();
     }
 
-    /**
-     * The settings.
-     *
-     * @return the settings that this lease was made with
-     */
+    /** {@return the settings that this lease was created with} */
     public LeaseSettings settings() {
         return settings;
     }
 
     /**
-     * Stops contending. Where the lease is held it surrenders, waits for the listeners, at most until the deadline, and
-     * releases the lease if they have stopped. A lease store that hangs is waited for a renew interval longer. Called
-     * from a listener it does not wait. An interrupt ends the wait, not the closing; the thread's flag stays set. Does
-     * nothing where it does not contend.
+     * Leaves the election. A leader steps down, waits for its listeners until the deadline at most, and releases the
+     * lease if they have stopped. If the lease store hangs, this method waits one more renew interval.
+     *
+     * <p>A call from a listener doesn't wait. An interrupt ends the wait but not the close, and the interrupt flag
+     * stays set. Does nothing if the lease isn't started.
      */
     @Override
     public void close() {
-        LeaseRunner now = runner;
+        ElectionRunner now = runner;
         if (now == null) {
             return;
         }
@@ -367,12 +341,12 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     private boolean isStarted() {
-        LeaseRunner now = runner;
+        ElectionRunner now = runner;
         return now != null && !now.election().isClosing();
     }
 
     private @Nullable Lease lease() {
-        LeaseRunner now = runner;
+        ElectionRunner now = runner;
         return now == null ? null : now.election().lease();
     }
 
@@ -382,7 +356,7 @@ public final class LeaderLease implements AutoCloseable {
                         "Lease " + settings.name() + " is not held by this process; another instance may lead"));
     }
 
-    /** The state of whatever term is current when it is called. */
+    /** Delegates each call to the state of the current term. */
     private final class CurrentState implements LeaderState {
         @Override
         public Map<String, String> entries() {

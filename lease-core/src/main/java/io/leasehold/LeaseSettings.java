@@ -1,5 +1,7 @@
 package io.leasehold;
 
+import io.leasehold.internal.HolderIds;
+import io.leasehold.internal.Texts;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -147,19 +149,13 @@ public record LeaseSettings(
     }
 
     private static void requireText(String setting, String value) {
-        if (value.isBlank() || value.length() > MAX_TEXT || !isPlain(value)) {
+        if (value.isBlank() || value.length() > MAX_TEXT || !Texts.isPlain(value)) {
             throw new InvalidSettingException(
                     setting,
                     "'" + shown(value) + "'",
                     "it must have 1 to " + MAX_TEXT + " characters, not only blanks, and no control characters",
                     "Choose a short plain text.");
         }
-    }
-
-    /** Whether a text has neither control characters nor halves of characters, which some stores can't keep. */
-    static boolean isPlain(String text) {
-        return text.codePoints()
-                .noneMatch(c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE);
     }
 
     /** A text of any length and with any characters, fit for one line of a log. */

@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import io.leasehold.internal.term.TermHistory;
 import io.leasehold.store.LeaseRecord.Term;
 import java.time.Duration;
 import java.time.Instant;

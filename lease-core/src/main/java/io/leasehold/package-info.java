@@ -1,40 +1,24 @@
 /**
- * A lease with epochs: of all processes that contend for it, at most one holds it at a time.
+ * Leader election with fencing tokens: of all processes that contend for a lease, at most one leads at a time. Start with {@link
+ * io.leasehold.LeaderLease}. The manual's page {@code lease-core/docs/guarantees.md} has the guarantees in full.
  *
  * <h2>What is not guaranteed</h2>
  *
  * <ul>
- *   <li>{@link io.leasehold.Lease#isHeld()} does not stop a side effect that is already on its way when it turns false.
- *       Where the other side can check a number, give it the epoch. The state store of this library does: <b>the epoch in the
- *       write is the guarantee</b>, {@code isHeld()} saves work.
- *   <li>A process that starts and finds a lease expired trusts wall clocks to within {@code maxClockSkew}: one whose clock
- *       is further ahead than that of a live holder may take over from it. A very large value makes it always observe a whole
- *       ttl first.
- *   <li>A wall clock that is set forward by more than the ttl looks like a suspend: the holder surrenders. That is safe, and
- *       a gap.
- *   <li>A virtual machine that is frozen with both its clocks can believe that it holds until one of them is corrected. Only
- *       the state store's fence covers that.
- *   <li>Where the lease's records are deleted under a live holder and there is no state store that remembers the epochs, two
- *       holders are possible for up to a ttl, and an epoch can repeat.
+ *   <li>{@link io.leasehold.Lease#isHeld()} can't stop a side effect that is already in flight. Only a receiver that checks the
+ *       epoch can reject it, as the state store does.
+ *   <li>The election depends on the clocks. A process that has just started trusts wall clocks to within {@code maxClockSkew}.
+ *       A virtual machine that was frozen together with both its clocks may still consider itself the leader.
+ *   <li>The election depends on the store. If the lease's records are deleted and no state store remembers the epochs, two
+ *       instances can lead for up to a ttl, and an epoch can repeat.
  * </ul>
  *
- * <p>Clocks may drift by up to a fiftieth of the ttl within one ttl; that, and at least 20 ms, is the margin by which a holder
- * stops before others may begin.
+ * <h2>How a term ends</h2>
  *
- * <h2>What is guaranteed</h2>
- *
- * <ul>
- *   <li>Leadership ends by itself: at the deadline, which is the last confirmed renew's beginning plus the ttl less the
- *       margin, {@code isHeld()} is false, whatever any thread is doing and whichever clock jumps; elapsed time is the larger
- *       of what the monotonic and the wall clock say.
- *   <li>Work ends before the lease does: when no renew has been confirmed by the drain point, which is the deadline less the
- *       drain timeout, or the holder steps down, the listeners are told to stop; the lease is released only after all of them
- *       have returned, and otherwise left to run out.
- *   <li>Every term has its own epoch, higher than all before it. A standby never compares clocks with a holder: it waits until
- *       it has seen the lease unchanged for the ttl that it names, on its own monotonic clock, or is certain that the holder's
- *       process has ended.
- *   <li>A term that has ended never comes back to life.
- * </ul>
+ * <p>The <em>deadline</em> of a term is the start of its last confirmed renewal, plus the ttl, less a margin for clock drift.
+ * The margin is a fiftieth of the ttl, and at least 20 ms. From the deadline on, {@code isHeld()} is false, even if the store
+ * hangs. The listeners are stopped one drain timeout earlier, at the <em>drain point</em>. The lease is released only after they
+ * have returned; otherwise it expires.
  *
  * <h2>The leader that cannot confirm</h2>
  *

@@ -2,6 +2,7 @@ package io.leasehold;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.internal.term.Term;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;
@@ -71,8 +72,8 @@ class SettingsFuzzTest {
 
     private static void requireUsable(LeaseSettings settings) {
         ManualClock clock = new ManualClock();
-        Lease lease = new Lease(settings, "host-1", 1, clock.now(), clock, () -> {}, null);
-        assertThat(lease.enforce())
+        Term lease = new Term(settings, "host-1", 1, clock.now(), clock, () -> {});
+        assertThat(lease.enforceDeadline())
                 .isGreaterThanOrEqualTo(2 * settings.renewInterval().toNanos());
         clock.advance(settings.renewInterval());
         assertThat(lease.confirm(clock.now())).isTrue();

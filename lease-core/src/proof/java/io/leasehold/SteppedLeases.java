@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.Scheduler;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.io.Closeable;
@@ -143,7 +144,7 @@ public final class SteppedLeases implements AfterTestExecutionCallback {
     /** The threads of one lease, and the number of tasks that they run. */
     private final class Instance {
         private final AtomicInteger tasks = new AtomicInteger();
-        private final LeaseThreads threads = new LeaseThreads(clock, timer -> new Thread(() -> {}), this::execute);
+        private final Scheduler threads = new Scheduler(clock, timer -> new Thread(() -> {}), this::execute);
         private volatile boolean awaited = true;
 
         void execute(Runnable task) {

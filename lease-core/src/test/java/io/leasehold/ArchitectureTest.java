@@ -1,9 +1,11 @@
 package io.leasehold;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -41,6 +43,12 @@ import java.util.stream.Stream;
 @AnalyzeClasses(packages = "io.leasehold", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
     private static final String CORE = "io.leasehold";
+    private static final String ELECTION = "io.leasehold.internal.election..";
+    private static final String FENCED_STATE = "io.leasehold.internal.state..";
+    private static final String CRASH = "io.leasehold.internal.crash..";
+    private static final String TERM = "io.leasehold.internal.term..";
+    private static final String TELEMETRY = "io.leasehold.internal.telemetry..";
+    private static final String INTERNAL = "io.leasehold.internal..";
     private static final String STORE = "io.leasehold.store..";
     private static final String STATE = "io.leasehold.state..";
     /** Has a console, and an exit code. */
@@ -93,7 +101,7 @@ class ArchitectureTest {
             .resideInAnyPackage(STORES)
             .should()
             .dependOnClassesThat()
-            .resideInAPackage(CORE)
+            .resideInAnyPackage(CORE, ELECTION, FENCED_STATE, CRASH, TERM, TELEMETRY)
             .because(
                     "a store reads and conditionally replaces; who leads is decided by the election, the same for all");
 
@@ -106,7 +114,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule CORE_KNOWS_NO_BACK_END = noClasses()
             .that()
-            .resideInAnyPackage(CORE, STORE, STATE)
+            .resideInAnyPackage(CORE, STORE, STATE, "io.leasehold.internal..")
             .and()
             .doNotHaveSimpleName("WarmUp")
             .should()
@@ -118,7 +126,63 @@ class ArchitectureTest {
     static final ArchRule NO_PACKAGE_CYCLES = slices().matching("io.(**)")
             .should()
             .beFreeOfCycles()
-            .because("each package is understood, and can be tested, without those that use it");
+            .ignoreDependency(resideInAPackage(CORE), resideInAPackage(INTERNAL))
+            .because(
+                    "each package can be understood alone; the API delegates to the internals, which use its value types");
+
+    @ArchTest
+    static final ArchRule THE_TOP_PACKAGE_IS_THE_API = classes()
+            .that()
+            .resideInAPackage(CORE)
+            .and()
+            .areTopLevelClasses()
+            .and()
+            .doNotHaveSimpleName("package-info")
+            .should()
+            .bePublic()
+            .because("the implementation is below internal");
+
+    @ArchTest
+    static final ArchRule THE_INTERNALS_DO_NOT_USE_THE_ENTRY_POINT = noClasses()
+            .that()
+            .resideInAPackage(INTERNAL)
+            .should()
+            .dependOnClassesThat()
+            .areAssignableTo(LeaderLease.class);
+
+    @ArchTest
+    static final ArchRule THE_INTERNALS_DEPEND_IN_ONE_DIRECTION = layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .layer("election")
+            .definedBy(ELECTION)
+            .layer("state")
+            .definedBy(FENCED_STATE)
+            .layer("crash")
+            .definedBy(CRASH)
+            .layer("telemetry")
+            .definedBy(TELEMETRY)
+            .layer("term")
+            .definedBy(TERM)
+            .layer("tools")
+            .definedBy("io.leasehold.internal", "io.leasehold.internal.json")
+            .whereLayer("election")
+            .mayNotBeAccessedByAnyLayer()
+            .whereLayer("state")
+            .mayOnlyBeAccessedByLayers("election")
+            .whereLayer("crash")
+            .mayOnlyBeAccessedByLayers("election")
+            .whereLayer("telemetry")
+            .mayOnlyBeAccessedByLayers("election", "state")
+            .whereLayer("term")
+            .mayOnlyBeAccessedByLayers("election", "state", "crash", "telemetry");
+
+    @ArchTest
+    static final ArchRule THE_API_SHOWS_NO_INTERNALS = classes()
+            .that()
+            .resideOutsideOfPackage(INTERNAL)
+            .should(showOnly(
+                    type -> !resideInAPackage(INTERNAL).test(type.getBaseComponentType()), "no internal types"))
+            .because("internal types change without notice");
 
     @ArchTest
     static final ArchRule JACKSON_IN_ONE_PLACE = noClasses()

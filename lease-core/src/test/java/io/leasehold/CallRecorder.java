@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Records its calls, and then does what a test says. Safe for use by several threads. */
-final class CallRecorder implements LeaseListener {
-    final List<String> calls = new CopyOnWriteArrayList<>();
-    volatile Runnable onAcquired = () -> {};
-    volatile Runnable onSurrendered = () -> {};
+public final class CallRecorder implements LeaseListener {
+    public final List<String> calls = new CopyOnWriteArrayList<>();
+    public volatile Runnable onAcquired = () -> {};
+    public volatile Runnable onSurrendered = () -> {};
 
     @Override
     public void onAcquired(Lease lease) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.file.FileStores;
+import io.leasehold.internal.election.Contender;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseStore;

@@ -4,20 +4,20 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** Holds up every thread that comes to it, until it is opened; closing a test's gate opens it. Opened for good. */
-final class Gate implements AutoCloseable {
+public final class Gate implements AutoCloseable {
     private static final long PATIENCE_S = 60;
 
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch opened = new CountDownLatch(1);
 
     /** Waits until the gate is open. An interrupt here is a fault: it would hit a file that is being written. */
-    void pass() {
+    public void pass() {
         reached.countDown();
         await(opened);
     }
 
     /** Waits until a thread has come to the gate. */
-    void awaitReached() {
+    public void awaitReached() {
         await(reached);
     }
 
@@ -25,11 +25,11 @@ final class Gate implements AutoCloseable {
         return reached.getCount() == 0;
     }
 
-    boolean isOpen() {
+    public boolean isOpen() {
         return opened.getCount() == 0;
     }
 
-    void open() {
+    public void open() {
         opened.countDown();
     }
 

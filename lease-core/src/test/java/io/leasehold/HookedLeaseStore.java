@@ -10,18 +10,18 @@ import java.io.Closeable;
 import java.util.Optional;
 
 /** A lease store that runs what a test says around its calls: to hang, to fail, to act. Safe for use by several threads. */
-class HookedLeaseStore implements LeaseStore {
+public class HookedLeaseStore implements LeaseStore {
     private final LeaseStore store;
-    volatile Runnable beforeRead = () -> {};
-    volatile Runnable afterRead = () -> {};
-    volatile Runnable beforeWrite = () -> {};
-    volatile Runnable afterWrite = () -> {};
-    volatile Runnable beforeWatch = () -> {};
+    public volatile Runnable beforeRead = () -> {};
+    public volatile Runnable afterRead = () -> {};
+    public volatile Runnable beforeWrite = () -> {};
+    public volatile Runnable afterWrite = () -> {};
+    public volatile Runnable beforeWatch = () -> {};
     volatile Runnable afterWatch = () -> {};
-    volatile Runnable onWatchClose = () -> {};
-    volatile boolean watched;
+    public volatile Runnable onWatchClose = () -> {};
+    public volatile boolean watched;
 
-    HookedLeaseStore(LeaseStore store) {
+    public HookedLeaseStore(LeaseStore store) {
         this.store = store;
     }
 
@@ -50,7 +50,7 @@ class HookedLeaseStore implements LeaseStore {
     }
 
     /** Every write passes here, prepared or not. */
-    WriteOutcome write(PreparedWrite.Writer writer, LeaseRecord next) throws LeaseStoreException {
+    public WriteOutcome write(PreparedWrite.Writer writer, LeaseRecord next) throws LeaseStoreException {
         beforeWrite.run();
         WriteOutcome outcome = writer.write(next);
         afterWrite.run();

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /** A state whose commits hang when a test says so. */
-final class HookedStateStore implements StateStore {
+public final class HookedStateStore implements StateStore {
     private final StateStore states;
-    volatile Runnable beforeWrite = () -> {};
+    public volatile Runnable beforeWrite = () -> {};
 
-    HookedStateStore(StateStore states) {
+    public HookedStateStore(StateStore states) {
         this.states = states;
     }
 

@@ -215,7 +215,7 @@ class LeaderLeaseTest {
     @Test
     void aStandbyOfAnotherApplicationSaysWhyItDoesNothing() {
         LeaseStore store = MemoryStores.lease();
-        try (LogCapture log = new LogCapture(Standby.class);
+        try (LogCapture log = new LogCapture("io.leasehold.internal.election.Standby");
                 LeaderLease shop = of("shop", store);
                 LeaderLease replica = of("shop", store);
                 LeaderLease billing = of("billing", store)) {

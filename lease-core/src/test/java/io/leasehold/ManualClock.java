@@ -1,10 +1,11 @@
 package io.leasehold;
 
+import io.leasehold.internal.LeaseClock;
 import java.time.Duration;
 import java.time.Instant;
 
 /** Two clocks that a test moves by hand, together or one at a time. */
-final class ManualClock implements LeaseClock {
+public final class ManualClock implements LeaseClock {
     private int readsUntilJump;
     private Duration jump = Duration.ZERO;
     private long monotonicNs = 1_000_000_000L;
@@ -24,26 +25,26 @@ final class ManualClock implements LeaseClock {
     }
 
     /** Lets so much time pass at once, just before the clock is read for the nth time from now on. */
-    synchronized void jumpAtRead(int number, Duration time) {
+    public synchronized void jumpAtRead(int number, Duration time) {
         readsUntilJump = number;
         jump = time;
     }
 
     /** Whether the jump that was asked for is still to come. */
-    synchronized boolean isJumpToCome() {
+    public synchronized boolean isJumpToCome() {
         return readsUntilJump > 0;
     }
 
-    synchronized void advance(Duration time) {
+    public synchronized void advance(Duration time) {
         advanceMonotonic(time);
         advanceWall(time);
     }
 
-    synchronized void advanceMonotonic(Duration time) {
+    public synchronized void advanceMonotonic(Duration time) {
         monotonicNs += time.toNanos();
     }
 
-    synchronized void advanceWall(Duration time) {
+    public synchronized void advanceWall(Duration time) {
         wallMs += time.toMillis();
     }
 }

@@ -3,6 +3,7 @@ package io.leasehold;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.Scheduler;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs leases on real threads with a clock that only the test moves, so that a slow machine ends no term. */
 public final class ManualTime {
     private final ManualClock clock = new ManualClock();
-    private final LeaseThreads threads = new LeaseThreads(clock, Workers.daemons("manual-timer"), Workers.SHARED);
+    private final Scheduler threads = new Scheduler(clock, Workers.daemons("manual-timer"), Workers.SHARED);
 
     /** Creates a lease on this clock. */
     public LeaderLease lease(LeaseSettings settings, LeaseStore store, @Nullable StateStore states) {

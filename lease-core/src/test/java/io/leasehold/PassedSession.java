@@ -6,10 +6,10 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /** Passes everything on to another session, for tests that change a part of it. */
-class PassedSession implements StateSession {
+public class PassedSession implements StateSession {
     private final StateSession session;
 
-    PassedSession(StateSession session) {
+    public PassedSession(StateSession session) {
         this.session = session;
     }
 

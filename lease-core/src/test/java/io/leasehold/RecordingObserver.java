@@ -7,10 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Records each operation when it has ended, and how many threads are inside one. */
-final class RecordingObserver implements LeaseObserver {
-    final List<String> ended = new ArrayList<>();
+public final class RecordingObserver implements LeaseObserver {
+    public final List<String> ended = new ArrayList<>();
     final List<String> causes = new ArrayList<>();
-    int underWay;
+    public int underWay;
     int inside;
 
     @Override

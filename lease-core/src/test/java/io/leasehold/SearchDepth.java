@@ -2,7 +2,7 @@ package io.leasehold;
 
 /** Selects the bound of a search. The profile {@code soak} sets {@code leasehold.soak}, which selects the deep one. */
 public final class SearchDepth {
-    static final boolean SOAK = Boolean.getBoolean("leasehold.soak");
+    public static final boolean SOAK = Boolean.getBoolean("leasehold.soak");
 
     private SearchDepth() {}
 

@@ -10,21 +10,21 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
 /** A state store whose witness hears of every state that it hands out or acknowledges. */
-final class VouchingStateStore implements StateStore {
+public final class VouchingStateStore implements StateStore {
     /** Hears of what is begun. */
-    interface Witness {
+    public interface Witness {
         Vouched begun(long epoch, boolean opens);
     }
 
     /** Hears of the keys in the state that was handed out or acknowledged. */
-    interface Vouched {
+    public interface Vouched {
         void with(Set<String> keys);
     }
 
     private final StateStore store;
     private final Witness witness;
 
-    VouchingStateStore(StateStore store, Witness witness) {
+    public VouchingStateStore(StateStore store, Witness witness) {
         this.store = store;
         this.witness = witness;
     }

@@ -2,7 +2,9 @@ package io.leasehold;
 
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.Scheduler;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +20,7 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
     private final LongSupplier elapsedNs;
     private final long startMs = System.currentTimeMillis();
     private final AtomicLong skippedNs = new AtomicLong();
-    private final LeaseThreads threads = new LeaseThreads(this, Workers.daemons("test-timer"), Workers.SHARED);
+    private final Scheduler threads = new Scheduler(this, Workers.daemons("test-timer"), Workers.SHARED);
 
     private TestClock(LongSupplier elapsedNs) {
         this.elapsedNs = elapsedNs;

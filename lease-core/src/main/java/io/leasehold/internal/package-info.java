@@ -1,4 +1,4 @@
-/** What the stores and the election share. No part of the API: it changes without notice. */
+/** Small tools that all packages share. They know nothing about leases. Not part of the API. */
 @NullMarked
 package io.leasehold.internal;
 

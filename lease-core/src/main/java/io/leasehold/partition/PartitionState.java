@@ -2,7 +2,7 @@ package io.leasehold.partition;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
-import io.leasehold.state.LeaderState;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.util.HashMap;
@@ -17,17 +17,16 @@ import org.jspecify.annotations.Nullable;
  * The state of one partition: a part of that of its seat. Nothing is committed once the partition has been given away, not even
  * by a transaction that began before.
  */
-final class PartitionState implements LeaderState, Transactions.TermState {
+final class PartitionState extends TransactionalState {
     private final Partition partition;
     private final Transactions.TermState seat;
-    private final Transactions transactions;
     private final String prefix;
     private final InFlight commits = new InFlight();
 
     PartitionState(Partition partition, Transactions.TermState seat, Transactions transactions) {
+        super(transactions);
         this.partition = partition;
         this.seat = seat;
-        this.transactions = transactions;
         this.prefix = SeatState.prefix(partition.number());
     }
 
@@ -37,31 +36,13 @@ final class PartitionState implements LeaderState, Transactions.TermState {
     }
 
     @Override
-    public Map<String, String> entries() {
+    protected void requireUsable(String action) {
         partition.requireHeld();
-        return transactions.entries(this);
     }
 
     @Override
-    public void commit(Map<String, String> entries, Set<String> removals) {
-        partition.requireHeld();
-        boolean nothing = entries.isEmpty() && removals.isEmpty();
-        if (nothing || !transactions.join(this, entries, removals)) {
-            commitAlone(entries, removals);
-        }
-    }
-
-    @Override
-    public void fence() {
-        partition.requireHeld();
-        if (!transactions.join(this, Map.of(), Set.of())) {
-            throw new IllegalStateException(partition + ": fence() has to be called in a transaction");
-        }
-    }
-
-    /** Does work for this partition. */
-    void fenceAll(Runnable work) {
-        transactions.fenceAll(this, work);
+    public String toString() {
+        return partition.toString();
     }
 
     @Override

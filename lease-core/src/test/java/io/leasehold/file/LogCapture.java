@@ -22,7 +22,7 @@ public final class LogCapture implements AutoCloseable {
         this(type.getName());
     }
 
-    private LogCapture(String name) {
+    public LogCapture(String name) {
         logger = (Logger) LoggerFactory.getLogger(name);
         appender.start();
         logger.addAppender(appender);

@@ -1,0 +1,137 @@
+package io.leasehold.internal.election;
+
+import io.leasehold.internal.LeaseClock;
+import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.StateVersion;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** What this process knows about a lease. It is kept when the lease is closed and started again. Thread-safe. */
+public final class LeaseMemory {
+    private @Nullable String leaseId;
+    private long highestEpoch;
+    private Duration longestTtl;
+    private StateVersion newestState = StateVersion.NONE;
+    private @Nullable String lastFailure;
+    /** Consecutive failures of the lease store. */
+    private int failures;
+
+    private Duration retryAfter = Duration.ZERO;
+
+    /** The end of a {@code LeaderLease.rest}, on the monotonic clock; null if there is none. */
+    private @Nullable Long restsUntilNs;
+
+    private boolean othersFirst;
+
+    public LeaseMemory(Duration ownTtl) {
+        longestTtl = ownTtl;
+    }
+
+    /** The id of the lease that this process first saw, or that its state belongs to; null while none is known. */
+    public synchronized @Nullable String leaseId() {
+        return leaseId;
+    }
+
+    /** The highest epoch this process has ever seen, in the lease or in the state. */
+    public synchronized long highestEpoch() {
+        return highestEpoch;
+    }
+
+    /** The longest ttl that this process has seen, including its own. */
+    public synchronized Duration longestTtl() {
+        return longestTtl;
+    }
+
+    /** The newest version of the state that a lease record has named. A record that names none resets it. */
+    synchronized StateVersion newestState() {
+        return newestState;
+    }
+
+    /** The last failure of the lease store; null if there was none. */
+    synchronized @Nullable String lastFailure() {
+        return lastFailure;
+    }
+
+    /** Whether the last call of the lease store succeeded. */
+    synchronized boolean isReachable() {
+        return failures == 0;
+    }
+
+    synchronized void storeFailed(Exception failure) {
+        lastFailure = failure instanceof LeaseStoreException ? failure.getMessage() : failure.toString();
+        retryAfter = failure instanceof LeaseStoreException fromStore ? fromStore.retryAfter() : Duration.ZERO;
+        failures++;
+    }
+
+    synchronized void storeSucceeded() {
+        failures = 0;
+    }
+
+    /** Exponential back-off, but at least the delay that the store has asked for. */
+    synchronized long backOffNs(long firstNs, long longestNs) {
+        long waitNs = firstNs;
+        for (int i = 1; i < failures && waitNs < longestNs; i++) {
+            waitNs *= 2;
+        }
+        return Math.max(Math.min(waitNs, longestNs), retryAfter.toNanos());
+    }
+
+    public synchronized void rest(LeaseClock clock, Duration time) {
+        restsUntilNs = time.isZero() ? null : clock.nanoTime() + time.toNanos();
+    }
+
+    synchronized Duration remainingRest(LeaseClock clock) {
+        return restsUntilNs == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, restsUntilNs - clock.nanoTime()));
+    }
+
+    public synchronized void letOthersGoFirst(boolean first) {
+        othersFirst = first;
+    }
+
+    /** Whether this process claims a vacant lease only after waiting one renew interval for other instances. */
+    synchronized boolean letsOthersGoFirst() {
+        return othersFirst;
+    }
+
+    synchronized void sawEpoch(long epoch) {
+        highestEpoch = Math.max(highestEpoch, epoch);
+    }
+
+    synchronized void saw(LeaseSnapshot snapshot) {
+        sawEpoch(snapshot.epoch());
+        if (snapshot.ttl().compareTo(longestTtl) > 0) {
+            longestTtl = snapshot.ttl();
+        }
+        LeaseRecord record = snapshot.record();
+        if (record != null
+                && (record.state().equals(StateVersion.NONE) || record.state().compareTo(newestState) > 0)) {
+            newestState = record.state();
+        }
+    }
+
+    /** A leader that renews with a lower epoch than the known state has started over after a data loss, so its state applies. */
+    synchronized void sawRenewal(LeaseRecord renewed) {
+        if (renewed.epoch() < newestState.epoch()) {
+            newestState = renewed.state();
+        }
+    }
+
+    /** Remembers the first id, and refuses any other: it belongs to another lease, or the store was emptied. */
+    synchronized void requireLeaseId(@Nullable String found, String location) throws LeaseStoreException {
+        if (leaseId == null) {
+            leaseId = found;
+        } else if (!leaseId.equals(found)) {
+            // On a server, the lease's id is its address.
+            String confirmation = found != null && found.contains(":")
+                    ? "confirm that by writing " + found + " into the state as the lease's id."
+                    : "confirm that by writing " + leaseId + " as the id into its marker.json.";
+            throw new LeaseStoreException("The lease at " + location
+                    + " is not the one that was used before: its id is " + (found == null ? "missing" : found)
+                    + ", and "
+                    + leaseId + " is remembered. It may be emptied, not mounted, or another lease's. If it is the right"
+                    + " place, " + confirmation);
+        }
+    }
+}

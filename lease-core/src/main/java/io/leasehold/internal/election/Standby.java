@@ -1,0 +1,230 @@
+package io.leasehold.internal.election;
+
+import io.leasehold.internal.LeaseClock;
+import io.leasehold.internal.LeaseClock.Moment;
+import io.leasehold.internal.crash.CrashMonitor;
+import io.leasehold.internal.term.TermHistory;
+import io.leasehold.state.StateHead;
+import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStoreException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the lease, and decides when it may be claimed. A lease has expired when this process has seen it unchanged for a ttl on
+ * its own monotonic clock. Only the first poll of a process trusts the leader's wall clock. Used by one thread at a time.
+ */
+final class Standby {
+    private static final Logger LOG = LoggerFactory.getLogger(Standby.class);
+
+    private final Candidate candidate;
+    private final LeaseMemory memory;
+    private final LeaseClock clock;
+    private final CrashMonitor crashes;
+    private final Logger leadershipLog;
+    private final ClockSkewMonitor clockSkew;
+    private final StoreValidator stores;
+
+    /** The lease at the last poll, and the time at which it was first seen like that. */
+    private @Nullable LeaseSnapshot seen;
+
+    private long seenAtNs;
+    private boolean sawChange;
+
+    /** The highest epoch that was known at {@link #seenAtNs}. */
+    private long highestKnown;
+
+    /** Since when this process leaves a vacant lease to others; see {@link LeaseMemory#letsOthersGoFirst()}. */
+    private @Nullable Long deferredAtNs;
+
+    /** When this process stepped down; null after a ttl, or once another instance has led. */
+    private @Nullable Moment yieldingSince;
+
+    private long loggedEpoch;
+    private volatile boolean leaderIsGone;
+
+    Standby(Candidate candidate, StoreValidator stores, CrashMonitor crashes, Logger leadershipLog) {
+        this.candidate = candidate;
+        this.memory = candidate.memory();
+        this.clock = candidate.clock();
+        this.crashes = crashes;
+        this.leadershipLog = leadershipLog;
+        this.clockSkew = new ClockSkewMonitor(candidate.settings(), clock);
+        this.stores = stores;
+    }
+
+    /** Reads the lease once. Returns {@link Next.Claimable} or {@link Next.Stay}. */
+    Next poll() throws LeaseStoreException {
+        boolean firstPoll = seen == null && memory.highestEpoch() == 0;
+        if (seen == null) {
+            highestKnown = stores.stateEpochIfReadable();
+        }
+        Moment beforeRead = clock.now();
+        LeaseSnapshot found = stores.readLease();
+        if (stores.isNew(found)) {
+            candidate.store().initialize();
+            return new Next.Stay(0);
+        }
+        observe(found);
+        clockSkew.observe(found, beforeRead);
+        if (isLedByAnother(found)) {
+            stores.rememberState();
+        }
+        boolean vacant =
+                isFree(found) || crashes.holderHasCrashed(found) || (firstPoll && expiredLongAgo(found, beforeRead));
+        long expiresInNs = expiresInNs(found, beforeRead, false);
+        leaderIsGone = vacant || expiresInNs <= 0;
+        if (memory.letsOthersGoFirst()) {
+            expiresInNs = deferredByNs(vacant, expiresInNs, beforeRead);
+            vacant = false;
+        } else if (deferredAtNs != null) {
+            vacant = true;
+        }
+        if (isYielding() || (expiresInNs > 0 && !vacant)) {
+            return pollAgainWithin(expiresInNs);
+        }
+        return compareWithState(found, beforeRead);
+    }
+
+    /** The lease store may have lost records. The state knows every epoch that has led, so it has to agree before a claim. */
+    private Next compareWithState(LeaseSnapshot found, Moment beforeRead) {
+        StateHead head = stores.readStateHead();
+        if (head.epoch() > highestKnown) {
+            // A term began that the lease doesn't show. Its leader may be alive, so the wait starts again.
+            memory.sawEpoch(head.epoch());
+            seen = null;
+            return new Next.Stay(0);
+        }
+        boolean epochsLost = found.epoch() < Math.max(head.epoch(), memory.highestEpoch());
+        long lostTermEndsInNs = epochsLost ? expiresInNs(found, beforeRead, true) : 0;
+        if (lostTermEndsInNs > 0) {
+            return pollAgainWithin(lostTermEndsInNs);
+        }
+        return new Next.Claimable(found, head.epoch(), stores.stateToResume(found, head), changeSeenAtNs(found));
+    }
+
+    /** A change is dated after the read that showed it, and expiry is judged by the time before a read. Both err late. */
+    private void observe(LeaseSnapshot found) {
+        if (seen == null || !found.unchangedFrom(seen)) {
+            seenAtNs = clock.nanoTime();
+            sawChange = seen != null;
+            deferredAtNs = null;
+        }
+        LeaseRecord before = seen == null ? null : seen.record();
+        LeaseRecord record = found.record();
+        seen = found;
+        crashes.observe(found, seenAtNs);
+        highestKnown = Math.max(highestKnown, found.epoch());
+        memory.saw(found);
+        if (before != null && record != null && record.sameClaim(before) && record.sequence() > before.sequence()) {
+            memory.sawRenewal(record);
+        }
+        if (isLedByAnother(found)) {
+            logLeader(found);
+            stores.setOpenFailure(null);
+            yieldingSince = null;
+        }
+    }
+
+    /** The ttl of a lost or unreadable record is unknown, so the longest ttl ever seen applies. */
+    private long expiresInNs(LeaseSnapshot found, Moment beforeRead, boolean epochsLost) {
+        Duration wait = found.record() != null ? found.record().ttl() : memory.longestTtl();
+        if (epochsLost && wait.compareTo(memory.longestTtl()) < 0) {
+            wait = memory.longestTtl();
+        }
+        return wait.toNanos() - (beforeRead.monotonicNs() - seenAtNs);
+    }
+
+    /** Gives other instances a head start of one renew interval. */
+    private long deferredByNs(boolean vacant, long expiresInNs, Moment beforeRead) {
+        if (vacant && deferredAtNs == null) {
+            deferredAtNs = beforeRead.monotonicNs();
+        }
+        return candidate.renewIntervalNs()
+                + (deferredAtNs == null ? expiresInNs : deferredAtNs - beforeRead.monotonicNs());
+    }
+
+    private Next pollAgainWithin(long delayNs) {
+        return new Next.Stay(
+                delayNs > 0 ? Math.min(delayNs, candidate.renewIntervalNs()) : candidate.renewIntervalNs());
+    }
+
+    private static boolean isFree(LeaseSnapshot found) {
+        return found.epoch() == 0 || (found.record() != null && found.record().released());
+    }
+
+    /** A claim that was never renewed doesn't count: the leader before it may still be within its term. */
+    private boolean expiredLongAgo(LeaseSnapshot found, Moment beforeRead) {
+        LeaseRecord record = found.record();
+        Instant longAgo = Instant.ofEpochMilli(beforeRead.wallMs())
+                .minus(candidate.settings().maxClockSkew());
+        return record != null && record.sequence() > 0 && record.expiresAt().isBefore(longAgo);
+    }
+
+    private boolean isYielding() {
+        if (yieldingSince != null
+                && clock.nanoTime() - yieldingSince.monotonicNs()
+                        >= candidate.settings().ttl().toNanos()) {
+            yieldingSince = null;
+        }
+        return yieldingSince != null || !memory.remainingRest(clock).isZero();
+    }
+
+    private boolean isLedByAnother(LeaseSnapshot found) {
+        LeaseRecord record = found.record();
+        return record != null && record.sequence() > 0 && !record.holder().equals(candidate.holder());
+    }
+
+    private OptionalLong changeSeenAtNs(LeaseSnapshot found) {
+        LeaseRecord record = found.record();
+        return sawChange && record != null && !record.holder().equals(candidate.holder())
+                ? OptionalLong.of(seenAtNs)
+                : OptionalLong.empty();
+    }
+
+    private void logLeader(LeaseSnapshot found) {
+        LeaseRecord record = found.record();
+        if (record == null || record.released() || loggedEpoch == found.epoch()) {
+            return;
+        }
+        loggedEpoch = found.epoch();
+        leadershipLog.info(
+                "Lease {}: on standby, {} leads with epoch {}", candidate.leaseName(), record.holder(), found.epoch());
+        String leading = TermHistory.application(record.terms());
+        String own = candidate.settings().application();
+        if (!own.isEmpty() && !leading.isEmpty() && !leading.equals(own)) {
+            LOG.warn(
+                    "Lease {}: it is held by another application, {}. This application, {}, can't lead until it is"
+                            + " released. Use another lease name for each application (lease.name)",
+                    candidate.leaseName(),
+                    leading,
+                    own);
+        }
+    }
+
+    /**
+     * Forgets the last poll, after a term of this process.
+     *
+     * @param yield whether to leave the lease to other instances for a ttl
+     */
+    void reset(boolean yield) {
+        seen = null;
+        sawChange = false;
+        yieldingSince = yield && !memory.letsOthersGoFirst() ? clock.now() : null;
+    }
+
+    @Nullable
+    LeaseSnapshot seen() {
+        return seen;
+    }
+
+    /** Whether the last poll showed a lease that was free or expired, or whose holder had crashed. */
+    boolean leaderIsGone() {
+        return leaderIsGone;
+    }
+}

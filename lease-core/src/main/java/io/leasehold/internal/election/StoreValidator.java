@@ -1,0 +1,157 @@
+package io.leasehold.internal.election;
+
+import io.leasehold.internal.telemetry.Failures;
+import io.leasehold.state.StateHead;
+import io.leasehold.state.StateStore;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.StateVersion;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the lease and the state for a standby, and refuses a store that was emptied, unmounted, swapped or restored from an old
+ * backup. Writes nothing. Used by one thread at a time.
+ */
+public final class StoreValidator {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreValidator.class);
+
+    private final Candidate candidate;
+    private final LeaseMemory memory;
+    private boolean knowsState;
+    private volatile @Nullable String readFailure;
+    private volatile @Nullable RuntimeException openFailure;
+
+    public StoreValidator(Candidate candidate) {
+        this.candidate = candidate;
+        this.memory = candidate.memory();
+    }
+
+    /** Throws if the stores would prevent a claim of the free lease. */
+    public void check() throws LeaseStoreException {
+        LeaseSnapshot found = readLease();
+        if (!isNew(found)) {
+            memory.saw(found);
+            StateVersion unused = stateToResume(found, readStateHead());
+        }
+    }
+
+    /** Refuses an epoch that is far above all known ones. Epochs rise by one, so another program must have written it. */
+    LeaseSnapshot readLease() throws LeaseStoreException {
+        LeaseSnapshot found = candidate.store().read();
+        long highest = memory.highestEpoch();
+        if (found.isStrayAfter(highest)) {
+            throw new LeaseStoreException("The lease at " + candidate.store().location() + " names epoch "
+                    + found.epoch() + ", and " + highest
+                    + " is the highest that is known: no term can have that number yet. Delete the record, or set its epoch"
+                    + " to that of the last leader in the log.");
+        }
+        return found;
+    }
+
+    /**
+     * Whether the lease was never used: it has no id, and neither this process nor the state remembers one.
+     *
+     * @throws LeaseStoreException if its id isn't the remembered one
+     */
+    boolean isNew(LeaseSnapshot found) throws LeaseStoreException {
+        String location = candidate.store().location();
+        if (memory.leaseId() == null) {
+            String remembered = readStateHead().leaseId();
+            if (remembered != null) {
+                memory.requireLeaseId(remembered, location);
+            } else if (found.leaseId() == null) {
+                return true;
+            }
+        }
+        memory.requireLeaseId(found.leaseId(), location);
+        return false;
+    }
+
+    StateHead readStateHead() {
+        StateStore states = candidate.stateStore();
+        if (states == null) {
+            return StateHead.NONE;
+        }
+        try {
+            StateHead head = states.head();
+            knowsState |= head.leaseId() != null;
+            readFailure = null;
+            return head;
+        } catch (RuntimeException e) {
+            readFailure = Failures.describe(e);
+            throw e;
+        }
+    }
+
+    /** The highest epoch that has opened the state, or 0 if the read fails. The state is read again before a claim. */
+    long stateEpochIfReadable() {
+        try {
+            return readStateHead().epoch();
+        } catch (RuntimeException e) {
+            LOG.debug(
+                    "Lease {}: the state can't be read yet; it is read again before a claim", candidate.leaseName(), e);
+            return 0;
+        }
+    }
+
+    /**
+     * Reads the state while another instance leads, until one read succeeds. That leader has opened the state, so from then on
+     * the state store can tell an emptied or unmounted location from a new one.
+     */
+    void rememberState() {
+        if (!knowsState || readFailure != null) {
+            long unused = stateEpochIfReadable();
+        }
+    }
+
+    /**
+     * The version of the state that a new term would begin with.
+     *
+     * @throws StateStoreException if it is older than the version that the lease names
+     */
+    StateVersion stateToResume(LeaseSnapshot found, StateHead head) {
+        StateVersion named = memory.newestState();
+        StateStore states = candidate.stateStore();
+        if (states == null) {
+            return named;
+        }
+        if (found.epoch() == 0 && head.equals(StateHead.NONE)) {
+            // Both are new, or both were lost. A process that has just started can't tell the difference.
+            return StateVersion.NONE;
+        }
+        if (!head.newest().equals(StateVersion.NONE) && states.transactionalDataSource() != null) {
+            // A database that has lost its last checkpoints has also lost the work that was committed with them.
+            return head.newest();
+        }
+        if (head.newest().compareTo(named) < 0) {
+            readFailure = "The state at " + states.location() + " was lost, or is an old one: it "
+                    + (head.newest().equals(StateVersion.NONE) ? "is empty" : "ends with write " + head.newest())
+                    + ", and the last leader knew of write " + named
+                    + ". Nobody leads until it is restored. To begin with"
+                    + " what is there instead, empty the field 'state' of the newest term in the lease at "
+                    + candidate.store().location() + ".";
+            throw new StateStoreException(readFailure);
+        }
+        return head.newest();
+    }
+
+    /** Why the last claim could not open the state; null if it could, or another instance has led since. */
+    @Nullable
+    RuntimeException openFailure() {
+        return openFailure;
+    }
+
+    void setOpenFailure(@Nullable RuntimeException failure) {
+        openFailure = failure;
+    }
+
+    /** Why the state can't be read or opened; null if it can. */
+    @Nullable
+    String stateFailure() {
+        RuntimeException cause = openFailure;
+        return cause != null ? Failures.describe(cause) : readFailure;
+    }
+}

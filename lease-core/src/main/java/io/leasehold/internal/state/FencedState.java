@@ -1,0 +1,242 @@
+package io.leasehold.internal.state;
+
+import io.leasehold.NotHolderException;
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.telemetry.Telemetry;
+import io.leasehold.internal.term.Term;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.state.Transactions;
+import io.leasehold.store.StateVersion;
+import java.sql.Connection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The state of one term. The fence is in the store: the {@link StateSession} refuses every write once a higher epoch has opened
+ * the state. The checks of the term here only make a commit fail sooner. Thread-safe.
+ */
+public final class FencedState extends TransactionalState {
+    private static final Logger LOG = LoggerFactory.getLogger(FencedState.class);
+
+    /** Limited, because the thread holds its connection while it retries, and some writes never succeed. */
+    private static final long RETRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final Term term;
+    private final StateSession session;
+    private final CommitOutcomes outcomes;
+    private final GroupCommitter committer;
+    private final StateReplacement replacement;
+    private final StateSizeLimit sizeLimit;
+
+    /** Why the entries may be older than the committed work; null if they aren't. */
+    private volatile @Nullable String staleBecause;
+
+    private long finalVerification;
+
+    /**
+     * @param onHigherEpoch receives the epoch of a successor that has opened the state
+     * @param requestStep wakes the election; must not block
+     */
+    public FencedState(
+            Term term,
+            StateSession session,
+            Transactions transactions,
+            Telemetry telemetry,
+            Executor workers,
+            LongConsumer onHigherEpoch,
+            Runnable requestStep) {
+        super(transactions);
+        this.term = term;
+        this.session = session;
+        this.outcomes = new CommitOutcomes(term, telemetry.counters(), onHigherEpoch, requestStep);
+        this.committer = new GroupCommitter(term, session, outcomes, telemetry.observers(), workers);
+        this.replacement = new StateReplacement(term, committer);
+        this.sizeLimit = new StateSizeLimit(term.leaseName(), session);
+    }
+
+    // Route 1: outside a transaction.
+
+    @Override
+    public void commitAlone(Map<String, String> entries, Set<String> removals) {
+        requireNotStale("commit");
+        StateChange change = new StateChange(entries, removals);
+        sizeLimit.check(change);
+        committer.commit(change);
+    }
+
+    // Route 2: in a transaction on the state's database.
+
+    @Override
+    public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
+        requireUsable("commit");
+        StateChange change = new StateChange(entries, removals);
+        sizeLimit.check(change);
+        UnaryOperator<Map<String, String>> update = before -> {
+            committer.requireNotReplaced();
+            return change.appliedTo(before);
+        };
+        try {
+            // The lock may be held until the deadline, because no successor opens the state before then.
+            StateSession.Joined write = session.join(transaction, term.remaining(), change.isEmpty() ? null : update);
+            return committed -> transactionEnded(write, committed, change);
+        } catch (StateFenceException e) {
+            outcomes.fenced(e, 1);
+            throw e;
+        } catch (RuntimeException | Error e) {
+            outcomes.failedInTransaction(e);
+            throw e;
+        }
+    }
+
+    /** If the outcome can't be determined, the cached entries may be wrong. The term ends, and the next one reads the store. */
+    private void transactionEnded(StateSession.Joined write, boolean committed, StateChange change) {
+        try {
+            if (write.ended(committed) && !change.isEmpty()) {
+                outcomes.acknowledged(1);
+            }
+        } catch (RuntimeException | Error e) {
+            staleBecause = "the outcome of a transaction is not known";
+            outcomes.transactionUnknown();
+            throw e;
+        }
+    }
+
+    // Route 3: in a transaction that can't include the state.
+
+    @Override
+    public void checkCommit(Map<String, String> entries, Set<String> removals) {
+        requireUsable("commit");
+        committer.requireNotReplaced();
+        sizeLimit.check(new StateChange(entries, removals));
+    }
+
+    @Override
+    public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
+        try {
+            commitWithRetries(new StateChange(entries, removals));
+        } catch (RuntimeException | Error e) {
+            staleBecause = "the checkpoint of a committed transaction was not written";
+            term.drain(SurrenderReason.STATE_UNAVAILABLE);
+            throw e;
+        }
+    }
+
+    private void commitWithRetries(StateChange change) {
+        long begunNs = term.clock().nanoTime();
+        for (boolean warned = false; ; warned = true) {
+            try {
+                requireNotStale("commit");
+                committer.commit(change);
+                return;
+            } catch (StateStoreException e) {
+                if (term.clock().nanoTime() - begunNs > RETRY_TIMEOUT_NS
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                if (!warned) {
+                    LOG.warn(
+                            "A transaction has committed, but its checkpoint can't be written yet; retrying. {}",
+                            e.getMessage());
+                }
+            }
+            LockSupport.parkNanos(RETRY_INTERVAL_NS);
+        }
+    }
+
+    /** See {@link io.leasehold.LeaderLease#replaceState}. */
+    public void replace(Map<String, String> entries) {
+        StateChange change = new StateChange(entries, Set.of(), true);
+        sizeLimit.check(change);
+        replacement.run(change);
+    }
+
+    /** Checks in the background that the store still has the last acknowledged write. */
+    public void requestVerification() {
+        long unused = committer.requestVerification();
+    }
+
+    /**
+     * Lets a pending replacement write, and then verifies the state once more, so that the successor finds every commit. Returns
+     * true when both are done. The election calls this after the work has stopped, and is woken when it should call again.
+     */
+    public boolean prepareRelease() {
+        if (replacement.proceedIfPending()) {
+            return false;
+        }
+        if (finalVerification == 0) {
+            finalVerification = committer.requestVerification();
+        }
+        return committer.isVerified(finalVerification);
+    }
+
+    /** Whether a write or a verification is running. */
+    public boolean isBusy() {
+        return committer.isBusy();
+    }
+
+    /** The version of the last acknowledged write. */
+    public StateVersion version() {
+        return session.version();
+    }
+
+    @Override
+    public Map<String, String> acknowledged() {
+        requireNotStale("read its state");
+        return session.entries();
+    }
+
+    @Override
+    public long epoch() {
+        return term.epoch();
+    }
+
+    @Override
+    public @Nullable DataSource database() {
+        return session.database();
+    }
+
+    @Override
+    public boolean isReachedBy(Connection connection) {
+        return session.isReachedBy(connection);
+    }
+
+    @Override
+    public void tag(Connection transaction) {
+        session.tag(transaction);
+    }
+
+    @Override
+    public void restore(Connection connection) {
+        session.restore(connection);
+    }
+
+    @Override
+    protected void requireUsable(String action) {
+        committer.requireHeld(action);
+        requireNotStale(action);
+    }
+
+    private void requireNotStale(String action) {
+        if (staleBecause != null) {
+            throw new NotHolderException(term + ": cannot " + action + ", because " + staleBecause + "; the term ends");
+        }
+    }
+
+    @Override
+    public String toString() {
+        return term.toString();
+    }
+}

@@ -1,0 +1,66 @@
+package io.leasehold.internal.state;
+
+import io.leasehold.NotHolderException;
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.term.Term;
+import io.leasehold.state.StateStoreException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces the whole state as the last write of a term, after the work has stopped and before the lease is released. An
+ * earlier write could be overwritten by work that has read the old state. Thread-safe.
+ */
+final class StateReplacement {
+    private static final long POLL_MS = 100;
+
+    private final Term term;
+    private final GroupCommitter committer;
+    /** Set during a replacement. The latch opens when the work has stopped. */
+    private final AtomicReference<@Nullable CountDownLatch> pending = new AtomicReference<>();
+
+    StateReplacement(Term term, GroupCommitter committer) {
+        this.term = term;
+        this.committer = committer;
+    }
+
+    /** Ends the term, and returns when the change is durable. */
+    void run(StateChange change) {
+        CountDownLatch stopped = new CountDownLatch(1);
+        try {
+            if (!pending.compareAndSet(null, stopped) || !term.drain(SurrenderReason.STATE_CHANGED)) {
+                throw refused("the term is already ending");
+            }
+            while (!stopped.await(POLL_MS, TimeUnit.MILLISECONDS)) {
+                if (!term.isHeld()) {
+                    throw refused("the term ended before the leader's work had stopped");
+                }
+            }
+            committer.commit(change);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StateStoreException(term + ": interrupted; the state was not replaced", e);
+        } finally {
+            if (pending.compareAndSet(stopped, null)) {
+                // A finished verification wakes the election, which then releases the lease.
+                long unused = committer.requestVerification();
+            }
+        }
+    }
+
+    /** Lets a waiting replacement write, and returns whether the release has to wait for it. */
+    boolean proceedIfPending() {
+        CountDownLatch stopped = pending.get();
+        if (stopped != null) {
+            stopped.countDown();
+        }
+        return stopped != null;
+    }
+
+    private NotHolderException refused(String reason) {
+        return new NotHolderException("Lease " + term.leaseName() + ": the state was not replaced, because " + reason
+                + ". Try again on the next leader");
+    }
+}

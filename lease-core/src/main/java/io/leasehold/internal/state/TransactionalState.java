@@ -1,0 +1,64 @@
+package io.leasehold.internal.state;
+
+import io.leasehold.state.LeaderState;
+import io.leasehold.state.Transactions;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The entry point of every commit, for the state of a term and of a partition alike. A commit takes one of three routes, and
+ * each ends in one method of the subclass:
+ *
+ * <ol>
+ *   <li>Outside a transaction, {@link #commitAlone} writes it at once.
+ *   <li>In a transaction on the state's database, {@link Transactions} buffers it. Just before the transaction commits, {@link
+ *       #join} writes the buffer on the transaction's connection. That fails if a successor has opened the state, and the
+ *       transaction then rolls back.
+ *   <li>In any other transaction, it is buffered too. {@link #commitAfterTransaction} writes it once the transaction has
+ *       committed, so work can be repeated but not lost.
+ * </ol>
+ */
+public abstract class TransactionalState implements LeaderState, Transactions.TermState {
+    private final Transactions transactions;
+
+    protected TransactionalState(Transactions transactions) {
+        this.transactions = transactions;
+    }
+
+    /**
+     * Throws a {@link io.leasehold.NotHolderException} if this process may no longer use the state.
+     *
+     * @param action for the message
+     */
+    protected abstract void requireUsable(String action);
+
+    @Override
+    public final Map<String, String> entries() {
+        requireUsable("read its state");
+        return transactions.entries(this);
+    }
+
+    @Override
+    public final void commit(Map<String, String> entries, Set<String> removals) {
+        StateChange change = new StateChange(entries, removals);
+        requireUsable("commit");
+        // To Transactions, an empty change means a fence.
+        boolean buffered = !change.isEmpty() && transactions.join(this, change.entries(), change.removals());
+        if (!buffered) {
+            commitAlone(change.entries(), change.removals());
+        }
+    }
+
+    @Override
+    public final void fence() {
+        requireUsable("fence a transaction");
+        if (!transactions.join(this, Map.of(), Set.of())) {
+            throw new IllegalStateException(this + ": fence() has to be called in a transaction");
+        }
+    }
+
+    /** Runs the work, and fences its transactions with this state. */
+    public final void fenceAll(Runnable work) {
+        transactions.fenceAll(this, work);
+    }
+}

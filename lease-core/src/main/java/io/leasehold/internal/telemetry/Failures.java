@@ -1,0 +1,25 @@
+package io.leasehold.internal.telemetry;
+
+import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseStoreException;
+import org.slf4j.Logger;
+
+/** Describes and logs failures. */
+public final class Failures {
+    private Failures() {}
+
+    /** The message of a store's exception, or the class and message of any other. */
+    public static String describe(Throwable failure) {
+        boolean fromStore = failure instanceof StateStoreException || failure instanceof LeaseStoreException;
+        return fromStore ? String.valueOf(failure.getMessage()) : failure.toString();
+    }
+
+    /** Logs an error and never throws, even if the heap is full. */
+    public static void log(Logger log, String message, Throwable failure) {
+        try {
+            log.error(message, failure);
+        } catch (Throwable unlogged) {
+            // The caller retries, and a later failure is logged when memory is available.
+        }
+    }
+}

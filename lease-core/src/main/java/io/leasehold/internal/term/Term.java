@@ -1,0 +1,215 @@
+package io.leasehold.internal.term;
+
+import io.leasehold.LeaseSettings;
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.LeaseClock;
+import io.leasehold.internal.LeaseClock.Moment;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One term and its two time limits. Thread-safe and lock-free.
+ *
+ * <p>The <em>deadline</em> is the start of the last confirmed write plus the ttl, less the margin for clock drift. The term
+ * ends there. The <em>drain point</em> is one drain timeout earlier, and the work has to begin stopping there.
+ *
+ * <p>The stage and the last confirmation are one atomic value, so a late renewal can't revive a term that has ended.
+ */
+public final class Term {
+    private enum Stage {
+        HELD,
+        /** Still valid, but the work has to stop. */
+        DRAINING,
+        ENDED
+    }
+
+    /** {@code surrendered} and {@code reason} are set when the term leaves the stage HELD. */
+    private record TermStatus(
+            Stage stage,
+            Moment confirmed,
+            @Nullable Moment surrendered,
+            @Nullable SurrenderReason reason) {}
+
+    private final LeaseSettings settings;
+    private final String holder;
+    private final long epoch;
+    private final LeaseClock clock;
+    private final long validNs;
+    private final long untilDrainPointNs;
+    private final Runnable onSurrender;
+    private final AtomicReference<TermStatus> status;
+
+    /**
+     * @param claimed the time before the claim was written
+     * @param onSurrender called once, by the thread that moves the term out of HELD. It must not block or throw. It only speeds
+     *     things up: {@link #reason()} gives the same information at any time
+     */
+    public Term(
+            LeaseSettings settings, String holder, long epoch, Moment claimed, LeaseClock clock, Runnable onSurrender) {
+        this.settings = settings;
+        this.holder = holder;
+        this.epoch = epoch;
+        this.clock = clock;
+        this.validNs = settings.ttl().minus(settings.margin()).toNanos();
+        this.untilDrainPointNs = validNs - settings.drainTimeout().toNanos();
+        this.onSurrender = onSurrender;
+        this.status = new AtomicReference<>(new TermStatus(Stage.HELD, claimed, null, null));
+    }
+
+    public String leaseName() {
+        return settings.name();
+    }
+
+    public String holder() {
+        return holder;
+    }
+
+    public long epoch() {
+        return epoch;
+    }
+
+    public LeaseSettings settings() {
+        return settings;
+    }
+
+    public LeaseClock clock() {
+        return clock;
+    }
+
+    /** True until the term ends, also while it drains. The first caller after the deadline ends the term. */
+    public boolean isHeld() {
+        for (; ; ) {
+            TermStatus current = status();
+            if (current.stage == Stage.ENDED) {
+                return false;
+            }
+            if (elapsedNs(current) < validNs) {
+                return true;
+            }
+            if (transition(current, Stage.ENDED, SurrenderReason.EXPIRED)) {
+                return false;
+            }
+        }
+    }
+
+    /** Whether the term is draining or has ended. */
+    public boolean isSurrendering() {
+        return !isHeld() || status().stage != Stage.HELD;
+    }
+
+    public boolean isDraining() {
+        return status().stage == Stage.DRAINING;
+    }
+
+    /** Why the term left the stage HELD; null before then. */
+    public @Nullable SurrenderReason reason() {
+        return status().reason;
+    }
+
+    /** Moves the deadline for a confirmed renewal that began at the given time. Returns false if the term has ended. */
+    public boolean confirm(Moment begun) {
+        for (; ; ) {
+            TermStatus current = status();
+            if (!isHeld()) {
+                return false;
+            }
+            TermStatus next = new TermStatus(current.stage, begun, current.surrendered, current.reason);
+            if (status.compareAndSet(current, next)) {
+                return true;
+            }
+        }
+    }
+
+    /** Asks the work to stop, while the lease stays valid. Returns false if the term was already draining or over. */
+    public boolean drain(SurrenderReason reason) {
+        return isHeld() && transitionFrom(Stage.HELD, Stage.DRAINING, reason);
+    }
+
+    /** Ends the term at once. Returns false if it had already ended. */
+    public boolean end(SurrenderReason reason) {
+        return transitionFrom(Stage.HELD, Stage.ENDED, reason) || transitionFrom(Stage.DRAINING, Stage.ENDED, reason);
+    }
+
+    /** Drains the term at the drain point and ends it at the deadline. Returns the nanoseconds until the next of the two. */
+    public long enforceDeadline() {
+        if (!isHeld()) {
+            return Long.MAX_VALUE;
+        }
+        long elapsed = elapsedNs(status());
+        if (elapsed >= untilDrainPointNs) {
+            drain(SurrenderReason.UNCONFIRMED);
+            return Math.max(0, validNs - elapsed);
+        }
+        return untilDrainPointNs - elapsed;
+    }
+
+    /** The time until the deadline; zero once the term has ended. */
+    public Duration remaining() {
+        TermStatus current = status();
+        return current.stage == Stage.ENDED
+                ? Duration.ZERO
+                : Duration.ofNanos(Math.max(0, validNs - elapsedNs(current)));
+    }
+
+    /** The time until the deadline, even if the term has ended early; negative after the deadline. */
+    public long untilDeadlineNs() {
+        return validNs - elapsedNs(status());
+    }
+
+    public boolean drainTimeoutPassed() {
+        Moment since = status().surrendered;
+        return since != null
+                && clock.elapsedNsSince(since) >= settings.drainTimeout().toNanos();
+    }
+
+    public Moment lastConfirmed() {
+        return status().confirmed;
+    }
+
+    /** The time from the last confirmation to the surrender, or to now. */
+    public long unconfirmedNs() {
+        TermStatus current = status();
+        Moment at = current.surrendered != null ? current.surrendered : clock.now();
+        return at.since(current.confirmed);
+    }
+
+    @Override
+    public String toString() {
+        return "lease " + leaseName() + ", epoch " + epoch + ", holder " + holder + ", " + status().stage;
+    }
+
+    private TermStatus status() {
+        return Objects.requireNonNull(status.get());
+    }
+
+    private boolean transitionFrom(Stage from, Stage to, SurrenderReason reason) {
+        for (; ; ) {
+            TermStatus current = status();
+            if (current.stage != from) {
+                return false;
+            }
+            if (transition(current, to, reason)) {
+                return true;
+            }
+        }
+    }
+
+    /** The only method that changes the stage. The first reason is kept. */
+    private boolean transition(TermStatus current, Stage to, SurrenderReason reason) {
+        SurrenderReason kept = current.reason != null ? current.reason : reason;
+        Moment since = current.surrendered != null ? current.surrendered : clock.now();
+        if (!status.compareAndSet(current, new TermStatus(to, current.confirmed, since, kept))) {
+            return false;
+        }
+        if (current.stage == Stage.HELD) {
+            onSurrender.run();
+        }
+        return true;
+    }
+
+    private long elapsedNs(TermStatus at) {
+        return clock.elapsedNsSince(at.confirmed);
+    }
+}

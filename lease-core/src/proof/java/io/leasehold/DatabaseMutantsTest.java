@@ -1,7 +1,0 @@
-package io.leasehold;
-
-class DatabaseMutantsTest extends MutantsContract {
-    DatabaseMutantsTest() {
-        super(DatabaseMutants.all());
-    }
-}

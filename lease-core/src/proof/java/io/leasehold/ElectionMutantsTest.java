@@ -1,7 +1,0 @@
-package io.leasehold;
-
-class ElectionMutantsTest extends MutantsContract {
-    ElectionMutantsTest() {
-        super(ElectionMutants.all());
-    }
-}

@@ -1,7 +1,0 @@
-package io.leasehold;
-
-class FileMutantsTest extends MutantsContract {
-    FileMutantsTest() {
-        super(FileMutants.all());
-    }
-}

@@ -1,7 +1,0 @@
-package io.leasehold;
-
-class ServerMutantsTest extends MutantsContract {
-    ServerMutantsTest() {
-        super(ServerMutants.all());
-    }
-}

@@ -1,0 +1,7 @@
+package io.leasehold.mutants;
+
+class FileMutantsTest extends MutantsContract {
+    FileMutantsTest() {
+        super(FileMutants.all());
+    }
+}

@@ -1,0 +1,7 @@
+package io.leasehold.mutants;
+
+class ServerMutantsTest extends MutantsContract {
+    ServerMutantsTest() {
+        super(ServerMutants.all());
+    }
+}

@@ -1,0 +1,12 @@
+package io.leasehold.simulation;
+
+import org.junit.jupiter.api.Tag;
+
+/** Runs enough histories to require that every kind of fault has occurred. */
+@Tag("proof")
+class LongSimulationTest extends SimulationTest {
+    @Override
+    long factor() {
+        return 10;
+    }
+}

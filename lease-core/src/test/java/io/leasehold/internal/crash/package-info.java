@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.internal.crash;
+
+import org.jspecify.annotations.NullMarked;

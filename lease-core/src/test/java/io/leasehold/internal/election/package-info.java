@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.internal.election;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,137 @@
+package io.leasehold.internal.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.LeaseListener;
+import io.leasehold.LeaseSettings;
+import io.leasehold.ManualClock;
+import io.leasehold.ManualTime;
+import io.leasehold.NotHolderException;
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.telemetry.LeaseCounters;
+import io.leasehold.internal.term.Term;
+import io.leasehold.jdbc.JdbcStores;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.state.StateSession;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class StateReplacementTest {
+    private static final Duration TTL = Duration.ofHours(1);
+    private static final LeaseSettings SETTINGS =
+            LeaseSettings.builder("orders").ttl(TTL).build();
+    private static final Map<String, String> IMPORTED = Map.of("last", "7");
+
+    private final ManualTime time = new ManualTime();
+    private final LeaderLease lease = time.lease(SETTINGS, MemoryStores.lease(), MemoryStores.state());
+    private final CompletableFuture<Void> workStopped = new CompletableFuture<>();
+
+    @AfterEach
+    void close() {
+        workStopped.complete(null);
+        lease.close();
+    }
+
+    @Test
+    void theNextTermBeginsWithTheReplacementWhateverTheStoppingWorkCommits() throws Exception {
+        Future<?> replacement = replaceWhileWorking();
+        lease.state().commit(Map.of("last", "101", "more", "x"));
+        workStopped.complete(null);
+
+        replacement.get();
+        await().until(this::leadsAgain);
+        assertThat(lease.state().entries()).isEqualTo(IMPORTED);
+    }
+
+    @Test
+    void aSecondReplacementIsRefusedAndLeavesTheFirstAlone() throws Exception {
+        Future<?> first = replaceWhileWorking();
+        assertThatThrownBy(() -> lease.replaceState(Map.of("last", "8"))).hasMessageContaining("already ending");
+        workStopped.complete(null);
+
+        first.get();
+        await().until(this::leadsAgain);
+        assertThat(lease.state().entries()).isEqualTo(IMPORTED);
+    }
+
+    @Test
+    void nothingIsReplacedIfTheWorkDoesNotStop() {
+        Future<?> replacement = replaceWhileWorking();
+        lease.state().commit("last", "101");
+        time.advance(TTL);
+
+        assertThatThrownBy(replacement::get)
+                .hasCauseInstanceOf(NotHolderException.class)
+                .hasMessageContaining("not replaced");
+        workStopped.complete(null);
+        time.advanceUntil(Duration.ofMinutes(5), this::leadsAgain);
+        assertThat(lease.state().entries()).isEqualTo(Map.of("last", "101"));
+    }
+
+    @Test
+    void noCommitFollowsAReplacementInTheSameTerm() throws Exception {
+        JdbcDataSource database = new JdbcDataSource();
+        database.setURL("jdbc:h2:mem:" + UUID.randomUUID()
+                + ";INIT=RUNSCRIPT FROM 'classpath:io/leasehold/jdbc/schema-h2.sql'");
+        try (Connection transaction = database.getConnection()) {
+            transaction.setAutoCommit(false);
+            StateSession session = new JdbcStores(database, JdbcStores.Options.DEFAULTS)
+                    .state("orders")
+                    .open(1, "a", "orders");
+            ManualClock clock = new ManualClock();
+            Term term = new Term(SETTINGS, "a", 1, clock.now(), clock, () -> {});
+            FencedState state = FencedStates.of(term, session, new LeaseCounters(), Runnable::run, epoch -> {});
+            Future<?> replacement = begin(() -> state.replace(IMPORTED));
+            await().until(() -> term.isDraining() && !state.prepareRelease());
+            replacement.get();
+
+            assertThatThrownBy(() -> state.commit("last", "101")).hasMessageContaining("was replaced");
+            assertThatThrownBy(() -> state.join(transaction, Map.of("last", "101"), Set.of()))
+                    .hasMessageContaining("was replaced");
+            assertThat(state.entries()).isEqualTo(IMPORTED);
+        }
+    }
+
+    private Future<?> replaceWhileWorking() {
+        CompletableFuture<Lease> working = new CompletableFuture<>();
+        lease.addListener(new LeaseListener() {
+            @Override
+            public void onAcquired(Lease term) {
+                working.complete(term);
+            }
+
+            @Override
+            public void onSurrendered(Lease term, SurrenderReason reason) {
+                workStopped.join();
+            }
+        });
+        lease.start();
+        await().until(working::isDone);
+        Future<?> replacement = begin(() -> lease.replaceState(IMPORTED));
+        await().until(working.join()::isSurrendering);
+        return replacement;
+    }
+
+    private boolean leadsAgain() {
+        return lease.current().filter(term -> term.epoch() > 1).isPresent();
+    }
+
+    private static Future<?> begin(Runnable action) {
+        FutureTask<Void> task = new FutureTask<>(action, null);
+        new Thread(task).start();
+        return task;
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.internal.term;
+
+import org.jspecify.annotations.NullMarked;
