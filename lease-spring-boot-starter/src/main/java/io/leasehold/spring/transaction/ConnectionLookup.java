@@ -54,7 +54,7 @@ final class ConnectionLookup {
             return null;
         }
         TransactionConnection connection = new TransactionConnection(used);
-        return used.equals(own) || connection.apply(reachesState::test) ? connection : null;
+        return used.equals(own) || connection.test(reachesState) ? connection : null;
     }
 
     /** Why {@link #find} has returned null. */
@@ -102,7 +102,7 @@ final class ConnectionLookup {
         for (DataSource candidate : new LinkedHashSet<>(List.of(primary, own))) {
             TransactionConnection connection = new TransactionConnection(candidate);
             if (enlistable.computeIfAbsent(new Pools(candidate, own), pools -> probe(pools, reachesState))
-                    && connection.apply(ConnectionLookup::isEnlisted)) {
+                    && connection.test(ConnectionLookup::isEnlisted)) {
                 return connection;
             }
         }

@@ -11,15 +11,15 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * A transaction of Spring whose begin and commit are heard of, and what it commits to states. Used by its thread. It is bound to
- * the thread until the transaction has ended, except while it is suspended.
+ * A Spring transaction that {@link TransactionListener} observes, and the states that have joined it. It is bound to its thread
+ * until it completes, except while it is suspended.
  */
 final class CurrentTransaction implements TransactionSynchronization, Ordered {
-    /** What its transaction manager knows of it. */
+    /** The manager's transaction object. */
     private final Object transaction;
 
     private final List<JoinedCommit> commits = new ArrayList<>();
-    private boolean over;
+    private boolean completed;
 
     private CurrentTransaction(Object transaction) {
         this.transaction = transaction;
@@ -37,7 +37,7 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
         TransactionSynchronizationManager.registerSynchronization(begun);
     }
 
-    /** Null where there is none, or it has ended. */
+    /** Null if there is no transaction, or it has completed. */
     static @Nullable CurrentTransaction get() {
         return (CurrentTransaction) TransactionSynchronizationManager.getResource(CurrentTransaction.class);
     }
@@ -55,16 +55,15 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     }
 
     /**
-     * After everybody's callbacks, and immediately before the commit: from now on successors wait. What JPA has not written yet
-     * is written first, because it may fail or wait. Other managers would only ask the callbacks again.
+     * Writes the states. This runs after all synchronizations and just before the commit, because a successor has to wait for the
+     * state's lock. JPA is flushed first, since a flush may fail or wait. Other managers would only repeat the callbacks.
      */
     void beforeCommit(DefaultTransactionStatus status) {
         if (!commits.isEmpty()) {
             if (isJta() || transaction.getClass().getName().startsWith("org.springframework.orm.")) {
                 status.flush();
             }
-            // Several can lock one row, and two transactions that share it before they change it would wait for each
-            // other.
+            // Partitions share a row. Writes go before fences, because upgrading a shared lock can deadlock.
             commits.sort(Comparator.comparing(JoinedCommit::isOnlyFence));
             commits.forEach(JoinedCommit::write);
             // Each context that shares the manager calls this.
@@ -92,14 +91,14 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     @Override
     public void resume() {
-        if (!over) {
+        if (!completed) {
             bind();
         }
     }
 
     @Override
     public void afterCompletion(int status) {
-        over = true;
+        completed = true;
         unbind();
     }
 }

@@ -1,11 +1,7 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.transaction.TransactionConnection.Handle;
 import io.leasehold.state.Transactions;
-import java.util.ArrayDeque;
-import java.util.Collections;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -14,47 +10,54 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * What one transaction commits to one state. Where the transaction is on another database than the state, or on none, it is
- * written after the transaction. Used by the transaction's thread.
+ * The part that one state plays in one Spring transaction. The numbered methods run in that order, on the transaction's thread.
+ *
+ * <p>If the transaction is on the state's database, the changes are its last statement, and the transaction is fenced.
+ * Otherwise they are written after it has committed.
  */
 final class JoinedCommit implements TransactionSynchronization, Ordered {
-
-    private record Savepoint(Object key, Map<String, String> entries, Set<String> removals) {}
-
     private final Transactions.TermState state;
     private final Fencing fencing;
+    private final PendingChanges changes = new PendingChanges();
+
+    /** Null if the transaction's manager isn't a bean, so that its begin went unnoticed. */
     private final @Nullable CurrentTransaction transaction = CurrentTransaction.get();
-    private final Deque<Savepoint> savepoints = new ArrayDeque<>();
-    private Map<String, String> entries = new HashMap<>();
-    private Set<String> removals = new HashSet<>();
+
     private @Nullable TransactionConnection connection;
-    private Transactions.@Nullable Ending ending;
-    private boolean tagged;
     private boolean lookedUp;
-    private boolean over;
+    private boolean tagged;
+
+    /** Set once the changes are written in the transaction. */
+    private Transactions.@Nullable Ending written;
+
+    private boolean completed;
 
     private JoinedCommit(Transactions.TermState state, Fencing fencing) {
         this.state = state;
         this.fencing = fencing;
     }
 
-    /** That of the current transaction, which is told of its end. */
+    /** 1. Joins the current transaction, unless the state has already joined it. */
     static JoinedCommit of(Transactions.TermState state, Fencing fencing) {
         JoinedCommit found = current(state);
-        if (found != null && found.isWritten()) {
+        if (found != null && !found.completed && found.written == null) {
+            return found;
+        }
+        if (found != null) {
+            // Called from a completion callback. It is too late to add to the earlier write.
             found.unbind();
-            found = null;
         }
-        if (found == null) {
-            found = new JoinedCommit(state, fencing);
-            found.bind();
-            TransactionSynchronizationManager.registerSynchronization(found);
-            found.begin();
-        }
-        return found;
+        JoinedCommit commit = new JoinedCommit(state, fencing);
+        commit.bind();
+        TransactionSynchronizationManager.registerSynchronization(commit);
+        commit.begin();
+        return commit;
     }
 
-    /** Doesn't throw, because Spring would not clean up a transaction that has just begun. The commit repeats a failed lookup. */
+    /**
+     * Tags the transaction, so that a successor can abort it. Doesn't throw, because Spring would not clean up a transaction that
+     * has just begun. Step 3 repeats a failed lookup of the connection.
+     */
     private void begin() {
         if (transaction == null) {
             return;
@@ -63,20 +66,66 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         try {
             TransactionConnection found = state.database() != null && fencing.mayTag(transaction) ? connection() : null;
             if (found != null) {
-                found.accept(state::tag);
-                tagged = true;
+                try (Handle handle = found.open()) {
+                    state.tag(handle.connection());
+                    tagged = true;
+                }
             }
         } catch (RuntimeException e) {
             fencing.warnOfMissingTag(String.valueOf(e.getMessage()));
         }
     }
 
-    private @Nullable TransactionConnection connection() {
-        if (!lookedUp) {
-            connection = fencing.connection(transaction, state.database(), state::isReachedBy);
-            lookedUp = true;
+    /** 2. Buffers a commit of the application. */
+    void add(Map<String, String> entries, Set<String> removals) {
+        changes.add(entries, removals);
+    }
+
+    /** 3. Locks and writes the state just before the transaction commits. An exception rolls the transaction back. */
+    void write() {
+        TransactionConnection found = connection();
+        if (found == null) {
+            fencing.warn(Fencing.reason(transaction, state.database()));
+            state.checkCommit(changes.entries(), changes.removals());
+            return;
         }
-        return connection;
+        try (Handle handle = found.open()) {
+            written = state.join(handle.connection(), changes.entries(), changes.removals());
+            // From here on, the end of the write removes the tag.
+            tagged = false;
+            if (isJta()) {
+                state.restore(handle.connection());
+            }
+        }
+    }
+
+    /** 4. Reports the outcome to the state, or writes the changes now if the transaction could not include them. */
+    private void complete(boolean committed) {
+        completed = true;
+        unbind();
+        try {
+            if (written != null) {
+                written.ended(committed);
+            } else if (committed && !changes.isEmpty()) {
+                state.commitAfterTransaction(changes.entries(), changes.removals());
+            }
+        } finally {
+            removeTag();
+        }
+    }
+
+    /** Null if there is no transaction, or the state hasn't joined it. */
+    static @Nullable JoinedCommit current(Transactions.TermState state) {
+        return (JoinedCommit) TransactionSynchronizationManager.getResource(state);
+    }
+
+    /** The state as this transaction sees it. */
+    Map<String, String> entries() {
+        return changes.appliedTo(state.acknowledged());
+    }
+
+    boolean isOnlyFence() {
+        return changes.isEmpty();
     }
 
     void requireFence() {
@@ -86,9 +135,27 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         }
     }
 
-    /** Null where the current transaction has committed nothing, or there is none. */
-    static @Nullable JoinedCommit current(Transactions.TermState state) {
-        return (JoinedCommit) TransactionSynchronizationManager.getResource(state);
+    /** Null if the transaction can't include the state. */
+    private @Nullable TransactionConnection connection() {
+        if (!lookedUp) {
+            connection = fencing.connection(transaction, state.database(), state::isReachedBy);
+            lookedUp = true;
+        }
+        return connection;
+    }
+
+    /** JTA returns the connection to its pool during the completion, so it has to be restored before. */
+    private boolean isJta() {
+        return transaction != null && transaction.isJta();
+    }
+
+    private void removeTag() {
+        if (tagged && connection != null) {
+            tagged = false;
+            try (Handle handle = connection.open()) {
+                state.restore(handle.connection());
+            }
+        }
     }
 
     private void bind() {
@@ -96,35 +163,12 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
     }
 
     private void unbind() {
-        if (TransactionSynchronizationManager.getResource(state) == this) {
+        if (current(state) == this) {
             TransactionSynchronizationManager.unbindResourceIfPossible(state);
         }
     }
 
-    /** What comes now is not part of it any more. */
-    private boolean isWritten() {
-        return over || ending != null;
-    }
-
-    boolean isOnlyFence() {
-        return entries.isEmpty() && removals.isEmpty();
-    }
-
-    void add(Map<String, String> added, Set<String> removed) {
-        removed.forEach(entries::remove);
-        removals.addAll(removed);
-        removals.removeAll(added.keySet());
-        entries.putAll(added);
-    }
-
-    Map<String, String> entries() {
-        Map<String, String> all = new HashMap<>(state.acknowledged());
-        removals.forEach(all::remove);
-        all.putAll(entries);
-        return Collections.unmodifiableMap(all);
-    }
-
-    /** Hears of the end before others do, who may then read the state. */
+    /** Completes before the application's synchronizations, so that they read the new state. */
     @Override
     public int getOrder() {
         return Ordered.HIGHEST_PRECEDENCE;
@@ -137,60 +181,27 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
 
     @Override
     public void resume() {
-        if (!over && current(state) == null) {
+        if (!completed && current(state) == null) {
             bind();
         }
     }
 
     @Override
     public void savepoint(Object savepoint) {
-        savepoints.push(new Savepoint(savepoint, Map.copyOf(entries), Set.copyOf(removals)));
+        changes.savepoint(savepoint);
     }
 
-    /** Of a savepoint that is older than this commit nothing is known, and nothing of this commit was there. */
     @Override
     public void savepointRollback(Object savepoint) {
-        Savepoint found = new Savepoint(savepoint, Map.of(), Set.of());
-        while (!savepoints.isEmpty()) {
-            Savepoint newest = savepoints.pop();
-            if (newest.key.equals(savepoint)) {
-                found = newest;
-                savepoints.push(newest);
-                break;
-            }
-        }
-        entries = new HashMap<>(found.entries);
-        removals = new HashSet<>(found.removals);
+        changes.rollBackTo(savepoint);
     }
 
-    /** As the last statement of the transaction. */
-    void write() {
-        TransactionConnection found = connection();
-        if (found != null) {
-            found.accept(own -> {
-                ending = state.join(own, Map.copyOf(entries), Set.copyOf(removals));
-                tagged = false;
-                if (isJta()) {
-                    state.restore(own);
-                }
-            });
-        } else {
-            fencing.warn(Fencing.reason(transaction, state.database()));
-            state.checkCommit(entries, removals);
-        }
-    }
-
-    /** The last callback before the commit if the transaction manager is unknown. */
+    /** With a known manager, {@link CurrentTransaction} calls {@link #write()} later, after all other synchronizations. */
     @Override
     public void beforeCommit(boolean readOnly) {
         if (transaction == null) {
             write();
         }
-    }
-
-    /** JTA returns the connection to its pool during the completion, so it has to be restored before. */
-    private boolean isJta() {
-        return transaction != null && transaction.isJta();
     }
 
     @Override
@@ -200,39 +211,18 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         }
     }
 
-    private void removeTag() {
-        if (tagged && connection != null) {
-            tagged = false;
-            connection.accept(state::restore);
-        }
-    }
-
     @Override
     public void afterCommit() {
-        if (ending != null) {
-            end(true);
+        if (written != null) {
+            complete(true);
         }
     }
 
-    /** A scope that joined a transaction which had ended hears that nothing is known. */
+    /** The status is unknown for a scope that joined a transaction after its end. */
     @Override
     public void afterCompletion(int status) {
-        if (!over) {
-            end(status == STATUS_COMMITTED);
-        }
-    }
-
-    private void end(boolean committed) {
-        over = true;
-        unbind();
-        try {
-            if (ending != null) {
-                ending.ended(committed);
-            } else if (committed && !isOnlyFence()) {
-                state.commitAfterTransaction(entries, removals);
-            }
-        } finally {
-            removeTag();
+        if (!completed) {
+            complete(status == STATUS_COMMITTED);
         }
     }
 }

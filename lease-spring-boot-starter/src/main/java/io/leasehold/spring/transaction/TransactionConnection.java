@@ -3,35 +3,45 @@ package io.leasehold.spring.transaction;
 import io.leasehold.state.StateStoreException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The connection of the thread's transaction to one data source. */
 record TransactionConnection(DataSource dataSource) {
-    /** Leaves no handle open that wasn't open before, because JTA pools expect all to be closed before the commit. */
-    <T> T apply(Function<Connection, T> work) {
+
+    /** Close the handle after each use, because JTA pools expect all handles to be closed before the commit. */
+    Handle open() {
         if (TransactionSynchronizationManager.hasResource(dataSource)) {
-            Connection connection = DataSourceUtils.getConnection(dataSource);
-            try {
-                return work.apply(connection);
-            } finally {
-                DataSourceUtils.releaseConnection(connection, dataSource);
-            }
+            return new Handle(DataSourceUtils.getConnection(dataSource), dataSource, true);
         }
-        try (Connection connection = dataSource.getConnection()) {
-            return work.apply(connection);
+        try {
+            return new Handle(dataSource.getConnection(), dataSource, false);
         } catch (SQLException e) {
             throw new StateStoreException("Can't get the connection of the JTA transaction", e);
         }
     }
 
-    void accept(Consumer<Connection> work) {
-        boolean unused = apply(connection -> {
-            work.accept(connection);
-            return true;
-        });
+    boolean test(Predicate<Connection> condition) {
+        try (Handle handle = open()) {
+            return condition.test(handle.connection());
+        }
+    }
+
+    /** Closing it doesn't end the transaction. */
+    record Handle(Connection connection, DataSource source, boolean boundBySpring) implements AutoCloseable {
+        @Override
+        public void close() {
+            if (boundBySpring) {
+                DataSourceUtils.releaseConnection(connection, source);
+                return;
+            }
+            try {
+                connection.close();
+            } catch (SQLException e) {
+                throw new StateStoreException("Can't return the connection of the JTA transaction", e);
+            }
+        }
     }
 }
