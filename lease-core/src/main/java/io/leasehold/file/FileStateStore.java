@@ -17,7 +17,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
@@ -408,7 +407,7 @@ public final class FileStateStore implements StateStore {
         }
 
         private byte[] segment(Map<String, String> entries) {
-            return Json.write(new Segment(leaseId, holder, epoch, ++sequence, true, new TreeMap<>(entries)));
+            return Json.write(new Segment(leaseId, holder, epoch, ++sequence, true, entries));
         }
 
         private void write(byte[] contents, Map<String, String> entries, boolean wasAsWritten) {

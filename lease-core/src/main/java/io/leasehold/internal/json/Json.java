@@ -1,16 +1,17 @@
 package io.leasehold.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.leasehold.state.StateRecord;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.StateVersion;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
@@ -18,17 +19,29 @@ import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.cfg.CoercionAction;
+import tools.jackson.databind.cfg.CoercionInputShape;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What stores write down, as JSON. Reading is strict: nothing is converted from one type to another, missing, duplicate and
- * trailing parts are refused, and only unknown fields, which a later version may add, are passed over. Immutable.
+ * The JSON formats of the stores. Reading is strict: it converts no types, and refuses missing, null and duplicate fields and
+ * trailing tokens. It ignores unknown fields, because a later version may add some. Thread-safe.
+ *
+ * <p>The names and the order of the record components are the stored format. Jackson binds them by reflection, so each record
+ * is listed in {@code META-INF/native-image}.
  */
 public final class Json {
-    /** A ttl beyond this is a fault of whoever wrote it, not a lease. */
-    private static final Duration LONGEST_TTL = Duration.ofDays(365);
+    /** A longer ttl is a fault of the writer. */
+    private static final Duration MAX_TTL = Duration.ofDays(365);
 
-    /** Maps need no reflection, which would take most of the time of a first hand-over. */
+    private static final String DIRECTORY = "directory";
+
+    private static final TypeReference<SortedMap<String, String>> ENTRIES = new TypeReference<>() {};
+
     private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                     .streamReadConstraints(StreamReadConstraints.builder()
@@ -36,21 +49,22 @@ public final class Json {
                             .maxNameLength(Integer.MAX_VALUE)
                             .build())
                     .build())
+            .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+            .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+            .changeDefaultNullHandling(nulls -> JsonSetter.Value.construct(Nulls.FAIL, Nulls.FAIL))
+            .withCoercionConfigDefaults(coercions -> {
+                for (CoercionInputShape shape : CoercionInputShape.values()) {
+                    coercions.setCoercion(shape, CoercionAction.Fail);
+                }
+            })
             .build();
-
-    private static final TypeReference<Map<String, @Nullable Object>> PARTS = new TypeReference<>() {};
-
-    private static final String HOLDER = "holder";
-    private static final String EPOCH = "epoch";
-    private static final String SEQUENCE = "sequence";
-    private static final String LEASE = "lease";
-    private static final String ENTRIES = "entries";
-    private static final String DIRECTORY = "directory";
 
     private Json() {}
 
-    /** Contents that cannot be understood; the message says why, without the contents. */
+    /** The contents are invalid. The message gives the reason, and never quotes the contents. */
     public static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -59,105 +73,132 @@ public final class Json {
         }
     }
 
-    /** The file that tells what a directory is for. Its kind is a lease or a state. */
+    /** The file that identifies a directory. Its kind says whether the directory holds a lease or a state. */
     public record Marker(String kind, String lease, String id) {}
 
     /**
-     * The file of a term of the state.
+     * The state file of one term.
      *
      * @param lease the id in the lease's marker
-     * @param holder who opened the epoch
-     * @param epoch the term's number
      * @param sequence rises with every write
-     * @param seeded whether the entries of the term before have been taken over
-     * @param entries the state
+     * @param seeded whether the entries of the previous term have been copied
      */
     public record Segment(
-            String lease, String holder, long epoch, long sequence, boolean seeded, Map<String, String> entries) {}
+            String lease, String holder, long epoch, long sequence, boolean seeded, Map<String, String> entries) {
+        public Segment {
+            entries = new TreeMap<>(entries);
+        }
+    }
+
+    private record StoredLease(
+            String holder,
+            String claim,
+            long epoch,
+            long sequence,
+            String ttl,
+            String expiresAt,
+            boolean released,
+            String state,
+            String process,
+            String terms) {}
+
+    private record StoredState(String lease, String holder, long epoch, long sequence, Map<String, String> entries) {}
 
     public static byte[] write(LeaseRecord record) {
-        return MAPPER.writeValueAsBytes(parts(record));
+        return MAPPER.writeValueAsBytes(toTree(record));
     }
 
-    /** A term of the lease as text, with a mark of the directory that it is written into. */
+    /** Adds the identity of the directory that the record is written into. */
     public static byte[] write(LeaseRecord record, long directory) {
-        Map<String, Object> parts = parts(record);
-        parts.put(DIRECTORY, directory);
-        return MAPPER.writeValueAsBytes(parts);
+        return MAPPER.writeValueAsBytes(toTree(record).put(DIRECTORY, directory));
     }
 
-    private static Map<String, Object> parts(LeaseRecord record) {
-        Map<String, Object> parts = new LinkedHashMap<>();
-        parts.put(HOLDER, record.holder());
-        parts.put("claim", record.claim());
-        parts.put(EPOCH, record.epoch());
-        parts.put(SEQUENCE, record.sequence());
-        parts.put("ttl", record.ttl().toString());
-        parts.put("expires_at", record.expiresAt().toString());
-        parts.put("released", record.released());
-        parts.put("state", record.state().toString());
-        parts.put("process", record.process());
-        parts.put("terms", record.terms());
-        return parts;
+    private static ObjectNode toTree(LeaseRecord record) {
+        return MAPPER.valueToTree(new StoredLease(
+                record.holder(),
+                record.claim(),
+                record.epoch(),
+                record.sequence(),
+                record.ttl().toString(),
+                record.expiresAt().toString(),
+                record.released(),
+                record.state().toString(),
+                record.process(),
+                record.terms()));
     }
 
     public static byte[] write(Marker marker) {
-        Map<String, Object> parts = new LinkedHashMap<>();
-        parts.put("kind", marker.kind());
-        parts.put(LEASE, marker.lease());
-        parts.put("id", marker.id());
-        return MAPPER.writeValueAsBytes(parts);
+        return MAPPER.writeValueAsBytes(marker);
     }
 
     public static byte[] write(Segment segment) {
-        Map<String, Object> parts = new LinkedHashMap<>();
-        parts.put(LEASE, segment.lease());
-        parts.put(HOLDER, segment.holder());
-        parts.put(EPOCH, segment.epoch());
-        parts.put(SEQUENCE, segment.sequence());
-        parts.put("seeded", segment.seeded());
-        parts.put(ENTRIES, segment.entries());
-        return MAPPER.writeValueAsBytes(parts);
+        return MAPPER.writeValueAsBytes(segment);
     }
 
+    public static byte[] write(StateRecord state) {
+        return MAPPER.writeValueAsBytes(new StoredState(
+                state.leaseId(), state.holder(), state.epoch(), state.sequence(), new TreeMap<>(state.entries())));
+    }
+
+    /** Writes only the entries, for a store that keeps the rest of the state in its own fields. */
+    public static byte[] writeEntries(Map<String, String> entries) {
+        return MAPPER.writeValueAsBytes(new TreeMap<>(entries));
+    }
+
+    public static LeaseRecord readLease(byte[] contents) throws UnreadableException {
+        LeaseRecord record = toLease(parse(contents));
+        require(record.epoch() > 0, "epoch is out of range");
+        return record;
+    }
+
+    /** Refuses a record of another epoch. */
     public static LeaseRecord readLease(byte[] contents, long epoch) throws UnreadableException {
-        return record(parts(contents), epoch);
+        LeaseRecord record = toLease(parse(contents));
+        requireEpoch(epoch, record.epoch());
+        return record;
     }
 
-    /** Reads a term of the lease, and checks the directory that it was written into, if it names one. */
+    /** Refuses a record of another epoch, and a record that names another directory. */
     public static LeaseRecord readLease(byte[] contents, long epoch, long directory) throws UnreadableException {
-        Parts parts = parts(contents);
-        LeaseRecord record = record(parts, epoch);
-        if (parts.has(DIRECTORY) && parts.number(DIRECTORY) != directory) {
-            throw new UnreadableException("it was written into another directory, of which this one is a copy");
+        ObjectNode tree = parse(contents);
+        LeaseRecord record = toLease(tree);
+        requireEpoch(epoch, record.epoch());
+        if (tree.has(DIRECTORY)) {
+            JsonNode named = tree.get(DIRECTORY);
+            require(named.isInt() || named.isLong(), "directory has the wrong type");
+            require(
+                    named.longValue() == directory,
+                    "it was written into another directory, of which this one is a copy");
         }
         return record;
     }
 
-    /** Reads a term of the lease that names its epoch itself. */
-    public static LeaseRecord readLease(byte[] contents) throws UnreadableException {
-        Parts parts = parts(contents);
-        return record(parts, parts.positive(EPOCH));
-    }
-
-    /** Without the name of the process, or the terms before it, a term is as good as any. */
-    private static LeaseRecord record(Parts parts, long epoch) throws UnreadableException {
-        requireEpoch(epoch, parts.number(EPOCH));
+    private static LeaseRecord toLease(ObjectNode tree) throws UnreadableException {
+        // Format 1 has no state.
+        if (!tree.has("state")) {
+            tree.put("state", "");
+        }
+        // A record is valid without its process and its history, so damage to them counts as empty.
+        for (String optional : List.of("process", "terms")) {
+            if (!tree.path(optional).isString()) {
+                tree.put(optional, "");
+            }
+        }
+        StoredLease lease = bind(tree, StoredLease.class);
         return term(
-                        parts.text(HOLDER),
-                        parts.text("claim"),
-                        epoch,
-                        parts.number(SEQUENCE),
-                        parts.text("ttl"),
-                        parts.text("expires_at"),
-                        parts.flag("released"),
-                        // Format 1 has no such field.
-                        parts.has("state") ? parts.text("state") : "",
-                        parts.textIfAny("process"))
-                .withTerms(parts.textIfAny("terms"));
+                        lease.holder(),
+                        lease.claim(),
+                        lease.epoch(),
+                        lease.sequence(),
+                        lease.ttl(),
+                        lease.expiresAt(),
+                        lease.released(),
+                        lease.state(),
+                        lease.process())
+                .withTerms(lease.terms());
     }
 
-    /** A term of the lease whose parts a store keeps apart, without the terms before it. */
+    /** Validates the fields of a lease record, which a store may keep in columns. The result has no history of terms. */
     public static LeaseRecord term(
             String holder,
             String claim,
@@ -171,165 +212,87 @@ public final class Json {
             throws UnreadableException {
         try {
             Duration parsed = Duration.parse(ttl);
-            if (sequence < 0 || parsed.isNegative() || parsed.isZero() || parsed.compareTo(LONGEST_TTL) > 0) {
+            if (sequence < 0 || parsed.isNegative() || parsed.isZero() || parsed.compareTo(MAX_TTL) > 0) {
                 throw new UnreadableException("sequence or ttl is out of range");
             }
+            Instant expiry = Instant.parse(expiresAt);
             return new LeaseRecord(
-                    holder,
-                    claim,
-                    epoch,
-                    sequence,
-                    parsed,
-                    Instant.parse(expiresAt),
-                    released,
-                    StateVersion.parse(state),
-                    process,
-                    "");
+                    holder, claim, epoch, sequence, parsed, expiry, released, StateVersion.parse(state), process, "");
         } catch (DateTimeException e) {
-            throw new UnreadableException("ttl or expires_at is not an ISO-8601 duration and instant");
+            throw new UnreadableException("ttl or expires_at is not in ISO 8601 format");
         } catch (IllegalArgumentException e) {
-            throw new UnreadableException("state is no version of a state, such as 7/42");
+            throw new UnreadableException("state is not a version such as 7/42");
         }
     }
 
     public static Marker readMarker(byte[] contents) throws UnreadableException {
-        Parts parts = parts(contents);
-        return new Marker(parts.text("kind"), parts.text(LEASE), parts.text("id"));
+        return bind(parse(contents), Marker.class);
     }
 
+    /** Refuses a segment of another epoch. */
     public static Segment readSegment(byte[] contents, long epoch) throws UnreadableException {
-        Parts parts = parts(contents);
-        requireEpoch(epoch, parts.number(EPOCH));
-        return new Segment(
-                parts.text(LEASE),
-                parts.text(HOLDER),
-                epoch,
-                parts.number(SEQUENCE),
-                parts.flag("seeded"),
-                parts.object(ENTRIES).texts());
-    }
-
-    public static byte[] write(StateRecord state) {
-        Map<String, Object> parts = new LinkedHashMap<>();
-        parts.put(LEASE, state.leaseId());
-        parts.put(HOLDER, state.holder());
-        parts.put(EPOCH, state.epoch());
-        parts.put(SEQUENCE, state.sequence());
-        parts.put(ENTRIES, new TreeMap<>(state.entries()));
-        return MAPPER.writeValueAsBytes(parts);
+        Segment segment = bind(parse(contents), Segment.class);
+        requireEpoch(epoch, segment.epoch());
+        return segment;
     }
 
     public static StateRecord readState(byte[] contents) throws UnreadableException {
-        Parts parts = parts(contents);
-        if (parts.number(SEQUENCE) < 0) {
-            throw new UnreadableException("sequence is out of range");
-        }
-        return new StateRecord(
-                parts.text(LEASE),
-                parts.text(HOLDER),
-                parts.positive(EPOCH),
-                parts.number(SEQUENCE),
-                parts.object(ENTRIES).texts());
-    }
-
-    /** The entries of a state as text, for a store that keeps the rest in fields of its own. */
-    public static byte[] writeEntries(Map<String, String> entries) {
-        return MAPPER.writeValueAsBytes(new TreeMap<>(entries));
+        StoredState state = bind(parse(contents), StoredState.class);
+        require(state.epoch() > 0 && state.sequence() >= 0, "epoch or sequence is out of range");
+        return new StateRecord(state.lease(), state.holder(), state.epoch(), state.sequence(), state.entries());
     }
 
     public static SortedMap<String, String> readEntries(byte[] contents) throws UnreadableException {
-        return parts(contents).texts();
+        try {
+            return MAPPER.treeToValue(parse(contents), ENTRIES);
+        } catch (JacksonException e) {
+            throw new UnreadableException("an entry is not a string");
+        }
     }
 
-    /** Refuses a text that reaches the limit of what is read, because it may go on. */
+    /** Refuses contents that reach the limit of a read, because they may be truncated. */
     public static void requireWhole(byte[] contents, int limit) throws UnreadableException {
         if (contents.length >= limit) {
             throw new UnreadableException("it has " + limit + " bytes or more");
         }
     }
 
-    private static void requireEpoch(long name, long contents) throws UnreadableException {
-        if (name != contents) {
-            throw new UnreadableException("it names epoch " + contents + ", its file name " + name);
+    private static void requireEpoch(long expected, long found) throws UnreadableException {
+        if (found != expected) {
+            throw new UnreadableException("it has epoch " + found + " instead of " + expected);
         }
     }
 
-    private static Parts parts(byte[] contents) throws UnreadableException {
+    private static void require(boolean valid, String reason) throws UnreadableException {
+        if (!valid) {
+            throw new UnreadableException(reason);
+        }
+    }
+
+    /** Parses before binding, because binding would skip unknown fields without checking their encoding. */
+    private static ObjectNode parse(byte[] contents) throws UnreadableException {
         try {
-            Map<String, @Nullable Object> all = MAPPER.readValue(contents, PARTS);
-            if (all == null) {
-                throw new UnreadableException("it is null");
+            if (MAPPER.readTree(contents) instanceof ObjectNode tree) {
+                return tree;
             }
-            return new Parts(all);
+            throw new UnreadableException("it is not a JSON object");
         } catch (JacksonException e) {
-            throw new UnreadableException(describe(e));
+            // Jackson's own message quotes the contents.
+            TokenStreamLocation at = e.getLocation();
+            String kind = e.getClass().getSimpleName();
+            throw new UnreadableException(
+                    at == null ? kind : kind + " in line " + at.getLineNr() + ", column " + at.getColumnNr());
         }
     }
 
-    /** The kind of fault and its place; Jackson's own messages quote the contents, which may be anything. */
-    private static String describe(JacksonException e) {
-        TokenStreamLocation place = e.getLocation();
-        String kind = e.getClass().getSimpleName();
-        return place == null ? kind : kind + " in line " + place.getLineNr() + ", column " + place.getColumnNr();
-    }
-
-    /** What an object of a text holds, as it was written: nothing is converted from one type to another. */
-    private record Parts(Map<String, @Nullable Object> all) {
-        boolean has(String name) {
-            return all.containsKey(name);
-        }
-
-        String text(String name) throws UnreadableException {
-            if (all.get(name) instanceof String text) {
-                return text;
-            }
-            throw new UnreadableException(name + " is missing, or no text");
-        }
-
-        String textIfAny(String name) {
-            return all.get(name) instanceof String text ? text : "";
-        }
-
-        long number(String name) throws UnreadableException {
-            Object value = all.get(name);
-            if (value instanceof Integer || value instanceof Long) {
-                return ((Number) value).longValue();
-            }
-            throw new UnreadableException(name + " is missing, or no whole number");
-        }
-
-        long positive(String name) throws UnreadableException {
-            long number = number(name);
-            if (number < 1) {
-                throw new UnreadableException(name + " is out of range");
-            }
-            return number;
-        }
-
-        boolean flag(String name) throws UnreadableException {
-            if (all.get(name) instanceof Boolean flag) {
-                return flag;
-            }
-            throw new UnreadableException(name + " is missing, or neither true nor false");
-        }
-
-        @SuppressWarnings("unchecked") // Every object was read as such a map.
-        Parts object(String name) throws UnreadableException {
-            if (all.get(name) instanceof Map<?, ?> parts) {
-                return new Parts((Map<String, @Nullable Object>) parts);
-            }
-            throw new UnreadableException(name + " is missing, or no object");
-        }
-
-        SortedMap<String, String> texts() throws UnreadableException {
-            SortedMap<String, String> texts = new TreeMap<>();
-            for (Map.Entry<String, @Nullable Object> entry : all.entrySet()) {
-                if (!(entry.getValue() instanceof String text)) {
-                    throw new UnreadableException("an entry is no text");
-                }
-                texts.put(entry.getKey(), text);
-            }
-            return texts;
+    private static <T extends Record> T bind(ObjectNode tree, Class<T> type) throws UnreadableException {
+        try {
+            return MAPPER.treeToValue(tree, type);
+        } catch (JacksonException e) {
+            // Only the first element of the path is a field. The next one would be a key of the state.
+            String field =
+                    e.getPath().isEmpty() ? "a field" : e.getPath().get(0).getPropertyName();
+            throw new UnreadableException(field + " is missing or has the wrong type");
         }
     }
 }

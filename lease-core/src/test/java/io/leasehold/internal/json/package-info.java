@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.internal.json;
+
+import org.jspecify.annotations.NullMarked;
