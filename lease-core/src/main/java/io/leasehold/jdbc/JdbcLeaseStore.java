@@ -33,17 +33,24 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     private final JdbcStores.Options options;
     private final String table;
     private final Sessions sessions;
-    private final Notices notices;
+    private final TableCheck tableCheck;
+    private final Notifications notifications;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile String reported = "";
 
-    JdbcLeaseStore(Sessions sessions, Notices notices, String name, JdbcStores.Options options) {
+    JdbcLeaseStore(
+            Sessions sessions,
+            TableCheck tableCheck,
+            Notifications notifications,
+            String name,
+            JdbcStores.Options options) {
         this.name = name;
         this.options = options;
         this.table = options.leaseTable();
         this.sessions = sessions;
-        this.notices = notices;
-        sessions.opened();
+        this.tableCheck = tableCheck;
+        this.notifications = notifications;
+        sessions.leaseOpened();
     }
 
     /**
@@ -149,13 +156,13 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
 
     /** One statement, which tells of a hand-over in the same commit. */
     private boolean execute(Session session, String sql, boolean handOver, Binding binding) throws SQLException {
-        if (!handOver || !notices.areHeard()) {
+        if (!handOver || !notifications.isSubscribed()) {
             try (PreparedStatement statement = session.prepare(sql)) {
                 binding.bind(statement);
                 return Session.write(statement);
             }
         }
-        try (PreparedStatement statement = session.prepare(Notices.telling(sql))) {
+        try (PreparedStatement statement = session.prepare(Notifications.withNotify(sql))) {
             statement.setString(binding.bind(statement), location());
             try (ResultSet result = statement.executeQuery()) {
                 Session.requireReplicated(statement.getWarnings());
@@ -167,7 +174,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     @Override
     public void check() throws LeaseStoreException {
         try {
-            sessions.check(table, LeaseRow.columns());
+            tableCheck.run(table, LeaseRow.columns());
         } catch (SQLException e) {
             SqlFailure.requireSuitable(e, "the lease at " + location(), table);
             throw failure("could not be read", e);
@@ -176,7 +183,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
 
     @Override
     public Closeable watch(Runnable onChange) {
-        return options.notices() ? notices.watch(location(), onChange) : () -> {};
+        return options.notices() ? notifications.watch(location(), onChange) : () -> {};
     }
 
     @Override
@@ -188,7 +195,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
-            sessions.closed();
+            sessions.leaseClosed();
         }
     }
 

@@ -38,14 +38,17 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private final String table;
     private final Sessions sessions;
+    private final TableCheck tableCheck;
     private volatile long sizeLimit = SIZE_LIMIT;
 
-    JdbcStateStore(DataSource dataSource, Sessions sessions, String name, JdbcStores.Options options) {
+    JdbcStateStore(
+            DataSource dataSource, Sessions sessions, TableCheck tableCheck, String name, JdbcStores.Options options) {
         this.transactions = new JdbcTransactions(this, dataSource, sessions, name, options);
         this.name = name;
 
         this.table = options.stateTable();
         this.sessions = sessions;
+        this.tableCheck = tableCheck;
     }
 
     /**
@@ -218,7 +221,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     @Override
     public void check() {
         try {
-            sessions.check(table, COLUMNS);
+            tableCheck.run(table, COLUMNS);
         } catch (SQLException e) {
             SqlFailure.requireSuitable(e, "the state at " + location(), table);
             throw failure("could not be read", e);

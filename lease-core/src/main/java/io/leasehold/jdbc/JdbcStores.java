@@ -68,8 +68,9 @@ public final class JdbcStores {
 
     private final DataSource dataSource;
     private final Options options;
-    private final Notices notices = new Notices();
+    private final Notifications notifications = new Notifications();
     private final Sessions sessions;
+    private final TableCheck tableCheck;
 
     /**
      * Names a database.
@@ -81,7 +82,8 @@ public final class JdbcStores {
     public JdbcStores(DataSource dataSource, Options options) {
         this.dataSource = dataSource;
         this.options = options;
-        this.sessions = new Sessions(dataSource, options, notices);
+        this.sessions = new Sessions(dataSource, options, notifications);
+        this.tableCheck = new TableCheck(sessions);
     }
 
     /**
@@ -91,7 +93,7 @@ public final class JdbcStores {
      * @return its store
      */
     public ConditionalLeaseStore lease(String name) {
-        return new JdbcLeaseStore(sessions, notices, name, options);
+        return new JdbcLeaseStore(sessions, tableCheck, notifications, name, options);
     }
 
     /**
@@ -101,6 +103,6 @@ public final class JdbcStores {
      * @return the store of its state
      */
     public ConditionalStateStore state(String name) {
-        return new JdbcStateStore(dataSource, sessions, name, options);
+        return new JdbcStateStore(dataSource, sessions, tableCheck, name, options);
     }
 }

@@ -17,11 +17,11 @@ import org.postgresql.util.ServerErrorMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A connection of the pool, set up so that each statement commits by itself and ends in time; given back as it was. */
+/** A borrowed connection with auto-commit and timeouts. Closing it restores its settings and returns it to the pool. */
 final class Session implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
-    /** The standard's state for a statement that may have been completed. */
+    /** The SQL state of a statement that may have completed. */
     private static final String OUTCOME_UNKNOWN = "40003";
 
     private interface Step {
@@ -30,25 +30,25 @@ final class Session implements AutoCloseable {
 
     private final Connection connection;
     private final JdbcStores.Options options;
-    /** What sets the connection back to what it was. The last change is undone first. */
+    /** Restores the settings of the connection, in reverse order. */
     private final Deque<Step> undo = new ArrayDeque<>();
 
     private boolean listens;
     private volatile boolean aborted;
 
-    /** May take a round trip to the database. If it fails, the connection was given back. */
+    /** May take a round trip to the database. Returns the connection to the pool if it fails. */
     Session(Connection connection, JdbcStores.Options options) throws SQLException {
         this.connection = connection;
         this.options = options;
         try {
-            limitAnswers();
+            setNetworkTimeout();
             rememberQueryTimeout();
             if (!connection.getAutoCommit()) {
                 undo.push(() -> connection.setAutoCommit(false));
                 connection.setAutoCommit(true);
             }
             if (product().equals("PostgreSQL")) {
-                correctSettings();
+                overrideUnsafeSettings();
             }
         } catch (SQLException | RuntimeException | Error e) {
             close();
@@ -56,17 +56,17 @@ final class Session implements AutoCloseable {
         }
     }
 
-    private void limitAnswers() throws SQLException {
+    private void setNetworkTimeout() throws SQLException {
         try {
             int beforeMs = connection.getNetworkTimeout();
             connection.setNetworkTimeout(Runnable::run, options.timeoutMs());
             undo.push(() -> connection.setNetworkTimeout(Runnable::run, beforeMs));
         } catch (SQLFeatureNotSupportedException e) {
-            LOG.debug("The driver knows no network time-out; a statement's own time-out counts", e);
+            LOG.debug("The driver has no network timeout; only the query timeout applies", e);
         }
     }
 
-    /** In some databases, H2 among them, a statement's time-out is the whole connection's. */
+    /** In some databases, H2 among them, the query timeout applies to the whole connection. */
     private void rememberQueryTimeout() throws SQLException {
         try (Statement first = connection.createStatement()) {
             int beforeSeconds = first.getQueryTimeout();
@@ -78,8 +78,8 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** PostgreSQL may be set to lose acknowledged commits in a crash, and not to warn of those that no standby has. */
-    private void correctSettings() throws SQLException {
+    /** Overrides settings that lose acknowledged commits in a crash, or that hide the warning about unreplicated ones. */
+    private void overrideUnsafeSettings() throws SQLException {
         String sql = "select name, before, set_config(name, wanted, false) from (values"
                 + " ('synchronous_commit', 'off', 'on'), ('client_min_messages', 'error', 'warning'))"
                 + " as settings (name, before, wanted) where current_setting(name, true) = before";
@@ -92,7 +92,7 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** The database's name for itself, which drivers know without asking. */
+    /** The product name, which drivers know without a round trip. */
     String product() throws SQLException {
         return String.valueOf(connection.getMetaData().getDatabaseProductName());
     }
@@ -145,7 +145,7 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** Runs a statement that is to write one row. Returns whether it has. */
+    /** Returns whether the statement wrote exactly one row. */
     static boolean write(PreparedStatement statement) throws SQLException {
         int rows = statement.executeUpdate();
         requireReplicated(statement.getWarnings());
@@ -153,20 +153,20 @@ final class Session implements AutoCloseable {
     }
 
     /**
-     * Refuses a write that PostgreSQL's synchronous standby may not have. If a time-out ends the wait for the standby, the write
+     * Refuses a write that PostgreSQL's synchronous standby may not have. If a timeout ends the wait for the standby, the write
      * succeeds with a warning, and a failover would lose it.
      */
     static void requireReplicated(@Nullable SQLWarning warnings) throws SQLException {
         for (SQLWarning warning = warnings; warning != null; warning = warning.getNextWarning()) {
-            if (endedTheWait(warning)) {
+            if (isCancelledReplicationWait(warning)) {
                 throw new SQLTransientException(
                         "PostgreSQL's synchronous standby hasn't confirmed the write", OUTCOME_UNKNOWN, warning);
             }
         }
     }
 
-    /** The text of the warning depends on the server's language. */
-    private static boolean endedTheWait(SQLWarning warning) {
+    /** Checks the routine, because the text of the warning depends on the server's language. */
+    private static boolean isCancelledReplicationWait(SQLWarning warning) {
         try {
             ServerErrorMessage message =
                     warning instanceof PSQLWarning ofServer ? ofServer.getServerErrorMessage() : null;
@@ -176,7 +176,7 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** Ends the connection under whoever waits for an answer on it. */
+    /** Terminates the connection, which unblocks a thread that waits for an answer on it. */
     void abort() {
         aborted = true;
         try {
@@ -186,7 +186,7 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** A broken connection cannot be set back, and must be given back all the same. */
+    /** Returns the connection even if it is broken and its settings can't be restored. */
     @Override
     public void close() {
         try {
@@ -198,7 +198,7 @@ final class Session implements AutoCloseable {
                 undo.pop().run();
             }
         } catch (SQLException | RuntimeException e) {
-            LOG.debug("A connection could not be set back to what it was", e);
+            LOG.debug("The settings of a connection could not be restored", e);
         }
         try {
             connection.close();

@@ -5,11 +5,10 @@ import io.leasehold.internal.Workers;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientException;
 import java.sql.SQLTimeoutException;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -22,70 +21,61 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the statements of all leases and states of one {@link JdbcStores}. The calls stand in line, and a thread with a
- * connection runs one after another. Where a call waits too long, because another one hangs or waits for a lock, a further
- * connection helps. One is kept as long as a lease is open: a pool that the application has used up does not keep leases from
- * being renewed. That connection is exchanged regularly, so that the pool can retire it. Safe for use by several threads.
+ * Runs the statements of all leases and states of one {@link JdbcStores}. Thread-safe.
+ *
+ * <p>Calls wait in a queue, and a worker with one connection runs them in order. If the queue stalls, because a statement
+ * hangs or waits for a lock, another worker starts. While a lease is open, one worker keeps its connection, so that an
+ * exhausted pool can't prevent a renewal. That worker is replaced regularly, so that the pool can retire the connection.
  */
 final class Sessions {
     private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
 
-    /** A statement that lost against another wrote nothing, and mostly wins the next time. */
-    private static final int ATTEMPTS = 4;
+    /** A statement that lost a conflict wrote nothing, and usually succeeds the next time. */
+    private static final int MAX_ATTEMPTS = 4;
 
-    /** The state of a connection that failed while it was used. */
-    private static final String CONNECTION_FAILED = "08006";
-
-    /** Those count that hang: a pool or a driver that never answers takes no more threads. */
-    private static final int MOST_CONNECTIONS = 4;
-
-    /** A call that nobody has begun after this time asks for a further connection, again and again. */
-    private static final int PATIENCE_MS = 250;
+    /** Includes workers that hang, so a pool or a driver that never answers takes no more threads. */
+    private static final int MAX_WORKERS = 4;
 
     /** Enough to discard the stale connections of a usual pool, and too few to flood a database that stays read-only. */
     private static final int RECONNECTS_PER_PERIOD = 32;
 
-    private static final int SHORTEST_PERIOD_MS = 1000;
+    private static final int MIN_PERIOD_MS = 1000;
+    private static final int STALL_MS = 250;
+    private static final String CONNECTION_FAILURE = "08006";
 
     private final DataSource dataSource;
     private final JdbcStores.Options options;
-    private final Notices notices;
-    private final BlockingQueue<Call<?>> line = new LinkedBlockingQueue<>();
-    private final Set<Worker> workers = new HashSet<>();
-
-    /** Those that may have a connection, also while they give it back. */
-    private final Set<Worker> connected = ConcurrentHashMap.newKeySet();
-
-    private final Set<String> checked = ConcurrentHashMap.newKeySet();
-    private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
+    private final Notifications notifications;
     private final Executor afterPeriod;
+    private final BlockingQueue<SessionTask<?>> queue = new LinkedBlockingQueue<>();
+    private final List<Worker> workers = new ArrayList<>();
+    private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
     private volatile @Nullable DatabaseProduct product;
-    private volatile boolean warned;
-    private int leases;
+    private int openLeases;
 
-    Sessions(DataSource dataSource, JdbcStores.Options options, Notices notices) {
+    Sessions(DataSource dataSource, JdbcStores.Options options, Notifications notifications) {
         this(
                 dataSource,
                 options,
-                notices,
+                notifications,
                 CompletableFuture.delayedExecutor(
-                        Math.max(SHORTEST_PERIOD_MS, 2 * options.timeoutMs()), TimeUnit.MILLISECONDS, Runnable::run));
+                        Math.max(MIN_PERIOD_MS, 2 * options.timeoutMs()), TimeUnit.MILLISECONDS, Runnable::run));
     }
 
-    /** @param afterPeriod runs a task after the time for which a connection is kept */
-    Sessions(DataSource dataSource, JdbcStores.Options options, Notices notices, Executor afterPeriod) {
-        this.afterPeriod = afterPeriod;
+    /** @param afterPeriod delays a task by the time for which a connection is kept */
+    Sessions(DataSource dataSource, JdbcStores.Options options, Notifications notifications, Executor afterPeriod) {
         this.dataSource = dataSource;
         this.options = options;
-        this.notices = notices;
+        this.notifications = notifications;
+        this.afterPeriod = afterPeriod;
     }
 
-    /** One statement; each time from its beginning. */
+    /** One statement. A retry runs it again from the start. */
     interface Work<T extends @Nullable Object> {
         T run(Session session) throws SQLException;
     }
 
-    /** Asks the server the first time, so the first call must not come from a {@link Work}. */
+    /** The first call queries the server, so it must not come from a {@link Work}. */
     DatabaseProduct product() throws SQLException {
         DatabaseProduct known = product;
         if (known == null) {
@@ -95,47 +85,35 @@ final class Sessions {
         return known;
     }
 
-    /** Looks once whether a table has these columns and can be used, and whether the server keeps what it acknowledges. */
-    void check(String table, String columns) throws SQLException {
-        if (!checked.contains(table)) {
-            DatabaseProduct server = product();
-            boolean unused = call(session -> {
-                if (!warned) {
-                    ServerWarnings.log(session, server);
-                    warned = true;
-                }
-                return TableCheck.run(session, table, columns);
-            });
-            checked.add(table);
-        }
+    /** Keeps a connection from the next call on, until every lease is closed. */
+    synchronized void leaseOpened() {
+        openLeases++;
     }
 
-    /** Keeps a connection from the next call on, until {@link #closed()} was called as often. */
-    synchronized void opened() {
-        leases++;
-    }
-
-    /** With the last lease, returns when all connections have been given back, or had their time to be. Calls go on to work. */
-    void closed() {
+    /** After the last lease, waits up to a timeout until all connections are returned. Later calls still work. */
+    void leaseClosed() {
         synchronized (this) {
-            leases--;
-            if (leases > 0 || connected.isEmpty()) {
+            if (--openLeases > 0 || workers.isEmpty()) {
                 return;
             }
         }
         try {
-            // Whoever rests finds out that nobody needs its connection.
+            // Wakes the idle worker so that it returns its connection.
             boolean unused = callOnce(session -> true);
-            CompletableFuture.allOf(
-                            connected.stream().map(worker -> worker.gone).toArray(CompletableFuture<?>[]::new))
-                    .get(options.timeoutMs(), TimeUnit.MILLISECONDS);
+            allEnded().get(options.timeoutMs(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (SQLException | ExecutionException | TimeoutException e) {
-            LOG.debug("A connection is given back later", e);
+            LOG.debug("A connection is still in use, and will be returned later", e);
         }
     }
 
+    private synchronized CompletableFuture<Void> allEnded() {
+        return CompletableFuture.allOf(
+                workers.stream().map(worker -> worker.ended).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Retries after a conflict and on a read-only connection. Each attempt ends within twice the timeout. */
     <T> T call(Work<T> work) throws SQLException {
         for (int attempt = 1; ; attempt++) {
             try {
@@ -145,7 +123,7 @@ final class Sessions {
                 if (kind == SqlFailure.READ_ONLY && attempt <= RECONNECTS_PER_PERIOD && reconnects.tryAcquire()) {
                     // Nothing was written, and the next connection may lead to the new primary.
                     afterPeriod.execute(reconnects::release);
-                } else if (attempt >= ATTEMPTS || kind != SqlFailure.CONFLICT) {
+                } else if (attempt >= MAX_ATTEMPTS || kind != SqlFailure.CONFLICT) {
                     throw e;
                 }
             }
@@ -153,120 +131,124 @@ final class Sessions {
     }
 
     private <T> T callOnce(Work<T> work) throws SQLException {
-        Call<T> call = new Call<>(work);
+        SessionTask<T> task = new SessionTask<>(work);
         try {
-            return await(call);
+            return submitAndWait(task);
         } catch (TimeoutException e) {
             String limit = options.timeoutMs() * 2 / 1000.0 + " s";
-            String what = line.contains(call)
+            String message = queue.contains(task)
                     ? "The pool gave no connection within " + limit
                             + ": the database may be down, or all connections may be in use."
                             + " If the application needs them all, enlarge the pool"
                     : "The database didn't answer within " + limit;
-            throw new SQLTimeoutException(what, CONNECTION_FAILED, e);
+            throw new SQLTimeoutException(message, CONNECTION_FAILURE, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new SQLNonTransientException("Interrupted while waiting for the database", CONNECTION_FAILED, e);
+            throw new SQLNonTransientException("Interrupted while waiting for the database", CONNECTION_FAILURE, e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof SQLException failure) {
                 throw failure;
             }
             throw e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e.getCause());
         } finally {
-            if (!call.answer().isDone()) {
-                line.remove(call);
-                // A driver may take its time to end a connection.
-                Workers.SHARED.execute(call::giveUp);
+            if (!task.result().isDone()) {
+                queue.remove(task);
+                // Aborting a connection can block, too.
+                Workers.SHARED.execute(task::cancel);
             }
         }
     }
 
-    private <T> T await(Call<T> call) throws TimeoutException, InterruptedException, ExecutionException {
+    private <T> T submitAndWait(SessionTask<T> task) throws TimeoutException, InterruptedException, ExecutionException {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        line.add(call);
-        addWorker(1);
+        queue.add(task);
+        startWorker(1, null);
         int leftMs = 2 * options.timeoutMs();
-        for (; leftMs > PATIENCE_MS; leftMs -= PATIENCE_MS) {
+        for (; leftMs > STALL_MS; leftMs -= STALL_MS) {
             try {
-                return call.answer().get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+                return task.result().get(STALL_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                if (line.contains(call)) {
-                    addWorker(MOST_CONNECTIONS);
+                if (queue.contains(task)) {
+                    startWorker(MAX_WORKERS, null);
                 }
             }
         }
-        return call.answer().get(leftMs, TimeUnit.MILLISECONDS);
+        return task.result().get(leftMs, TimeUnit.MILLISECONDS);
     }
 
-    /** Begins one more thread with a connection, unless there are so many. */
-    private void addWorker(int most) {
-        addWorker(most, null);
-    }
-
-    private synchronized void addWorker(int most, @Nullable Worker replaced) {
-        if (workers.size() < most) {
-            Worker worker = new Worker(replaced);
-            connected.add(worker);
-            try {
-                Workers.SHARED.execute(worker);
-            } catch (RuntimeException | Error e) {
-                connected.remove(worker);
-                throw e;
-            }
+    private synchronized void startWorker(int limit, @Nullable Worker predecessor) {
+        if (workers.size() - count(State.CLOSING) < limit) {
+            Worker worker = new Worker(predecessor);
+            Workers.SHARED.execute(worker);
             workers.add(worker);
         }
     }
 
-    /** A failure to connect is the answer to all calls if nobody has a connection to run them on. */
-    private synchronized void refuse(Worker worker, Throwable failure) {
-        workers.remove(worker);
-        while (workers.stream().noneMatch(other -> other.isConnected) && !line.isEmpty()) {
-            line.remove().answer().completeExceptionally(failure);
+    /** The old worker keeps its connection until the new one is ready, because the pool may have none left. */
+    private synchronized void startReplacement(Worker worker) {
+        if (count(State.CONNECTING) == 0) {
+            startWorker(MAX_WORKERS, worker);
         }
     }
 
-    /** Whether a worker goes on: for the calls in the line, or as the one that rests until the next call. */
-    private synchronized boolean staysOn(Worker worker, boolean sound) {
-        boolean oneRests = workers.stream().anyMatch(other -> other != worker && other.rests && !other.isReplaced);
-        worker.rests = sound && !worker.isReplaced && (!line.isEmpty() || (leases > 0 && !oneRests));
-        if (!worker.rests) {
-            workers.remove(worker);
-            if (!line.isEmpty()) {
-                addWorker(1);
+    /** A healthy worker continues if tasks are queued, or as the only idle worker while a lease is open. */
+    private synchronized boolean continues(Worker worker, boolean healthy) {
+        boolean otherIdle = workers.stream().anyMatch(w -> w != worker && w.state == State.IDLE && !w.replaced);
+        boolean continues = healthy && !worker.replaced && (!queue.isEmpty() || (openLeases > 0 && !otherIdle));
+        worker.state = continues ? State.IDLE : State.CLOSING;
+        if (!continues && !queue.isEmpty()) {
+            startWorker(1, null);
+        }
+        return continues;
+    }
+
+    /** Fails the queued tasks, unless another worker has a connection to run them on. */
+    private synchronized void connectFailed(Worker worker, Throwable failure) {
+        remove(worker);
+        if (count(State.IDLE) + count(State.BUSY) == 0) {
+            for (SessionTask<?> task = queue.poll(); task != null; task = queue.poll()) {
+                task.result().completeExceptionally(failure);
             }
         }
-        return worker.rests;
     }
 
-    /** The worker keeps its connection until the next one is ready, because the pool may have none left. */
-    private synchronized void exchange(Worker worker) {
-        if (workers.stream().allMatch(other -> other.isConnected)) {
-            addWorker(MOST_CONNECTIONS, worker);
-        }
+    /** Allocates nothing, so that a full heap can't leave a dead worker in the list. */
+    private synchronized void remove(Worker worker) {
+        workers.remove(worker);
+        worker.ended.complete(null);
+    }
+
+    private long count(State state) {
+        return workers.stream().filter(worker -> worker.state == state).count();
+    }
+
+    private enum State {
+        CONNECTING,
+        IDLE,
+        BUSY,
+        CLOSING
     }
 
     /**
-     * A thread with a connection. No transaction of the application is bound to it, and nobody interrupts it: an embedded
+     * A thread with a connection. No transaction of the application is bound to it. It is never interrupted, because an embedded
      * database would close its files.
      */
     private final class Worker implements Runnable {
-        private static final int LISTENS_EVERY_MS = 50;
-        private static final int LOOKS_EVERY_MS = 1000;
-        private static final int LOOKS_EVERY_CALLS = 16;
+        private static final int SHORT_WAIT_MS = 50;
+        private static final int LONG_WAIT_MS = 1000;
+        private static final int TASKS_PER_POLL = 16;
 
-        private Call<?> last = new Call<>(notices::look);
-        private boolean sound = true;
-        private int calls;
-        private volatile boolean isConnected;
-        private volatile boolean rests;
-        private volatile boolean exchangeDue;
-        private volatile boolean isReplaced;
-        private boolean exchangeScheduled;
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+        private volatile State state = State.CONNECTING;
+        private volatile boolean replacementDue;
+        private volatile boolean replaced;
         private boolean awaitsReplacement;
         private @Nullable Worker predecessor;
-        private final CompletableFuture<Void> gone = new CompletableFuture<>();
+        private SessionTask<?> task = new SessionTask<>(notifications::poll);
+        private boolean healthy = true;
+        private long tasks;
 
         Worker(@Nullable Worker predecessor) {
             this.predecessor = predecessor;
@@ -278,68 +260,59 @@ final class Sessions {
             try {
                 session = new Session(dataSource.getConnection(), options);
             } catch (Throwable e) {
-                leave();
-                refuse(this, e);
+                connectFailed(this, e);
                 return;
             }
-            isConnected = true;
+            state = State.BUSY;
             Workers.repeat(() -> runNext(session));
         }
 
-        private void leave() {
-            connected.remove(this);
-            gone.complete(null);
-        }
-
-        /** A connection that is not kept is given back before its last caller goes on. */
         private boolean runNext(Session session) {
             if (predecessor != null) {
-                sound = new Call<>(notices::continueOn).run(session);
-                predecessor.isReplaced = sound;
+                healthy = new SessionTask<>(notifications::resubscribe).run(session);
+                predecessor.replaced = healthy;
                 predecessor = null;
             }
-            boolean goesOn = staysOn(this, sound);
-            if (!goesOn) {
-                // Not even if the rest fails: it may be set back already.
-                sound = false;
+            boolean continues = continues(this, healthy);
+            // If the rest of this round throws, the next round returns the connection.
+            healthy = false;
+            if (!continues) {
+                // Returns the connection before the last caller resumes.
                 session.close();
-                leave();
+                remove(this);
             }
-            last.complete();
-            if (goesOn) {
-                sound = false;
-                exchangeIfDue();
-                last = next(session.listens() || awaitsReplacement ? LISTENS_EVERY_MS : LOOKS_EVERY_MS);
-                sound = last.run(session);
+            task.publishResult();
+            if (continues) {
+                replaceIfDue();
+                task = nextTask(session.listens() || awaitsReplacement ? SHORT_WAIT_MS : LONG_WAIT_MS);
+                healthy = task.run(session);
             }
-            return goesOn;
+            return continues;
         }
 
-        private void exchangeIfDue() {
-            if (exchangeDue) {
-                exchangeDue = false;
-                exchangeScheduled = false;
+        private void replaceIfDue() {
+            boolean due = replacementDue;
+            if (due) {
+                replacementDue = false;
                 awaitsReplacement = true;
-                exchange(this);
+                startReplacement(this);
             }
-            // A connection that is borrowed for a single call needs no timer.
-            if (!exchangeScheduled && calls > 0) {
-                afterPeriod.execute(() -> exchangeDue = true);
-                exchangeScheduled = true;
+            // The timer starts after the first task, because a connection that is borrowed for one task needs none.
+            if (due || tasks == 1) {
+                afterPeriod.execute(() -> replacementDue = true);
             }
         }
 
-        /** The next call in the line. If there is none for a while, or many without a pause, it is a look for notices. */
-        private Call<?> next(int patienceMs) {
-            Call<?> next = null;
-            calls++;
+        /** Polls for notifications if the queue stays empty, and at intervals if it never does. */
+        private SessionTask<?> nextTask(int waitMs) {
+            SessionTask<?> next = null;
             try {
-                next = calls % LOOKS_EVERY_CALLS == 0 ? null : line.poll(patienceMs, TimeUnit.MILLISECONDS);
+                next = ++tasks % TASKS_PER_POLL == 0 ? null : queue.poll(waitMs, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
-                LOG.debug("An interrupt does not end the connection", e);
+                LOG.debug("Ignoring an interrupt; the connection stays open", e);
             }
-            rests = false;
-            return next == null ? new Call<>(notices::look) : next;
+            state = State.BUSY;
+            return next == null ? new SessionTask<>(notifications::poll) : next;
         }
     }
 }

@@ -1,24 +1,39 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.DatabaseProduct;
 import java.sql.ResultSet;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** Whether a table is there, and may be read and written; found by statements that change no row. */
+/** Checks that a table exists and may be read and written, with statements that change no row. Thread-safe. */
 final class TableCheck {
+    private final Sessions sessions;
+    private final Set<String> checked = ConcurrentHashMap.newKeySet();
+    private volatile boolean warned;
 
-    private TableCheck() {}
+    TableCheck(Sessions sessions) {
+        this.sessions = sessions;
+    }
 
-    static boolean run(Session session, String table, String columns) throws SQLException {
-        String[] statements = {
-            "select " + columns + " from " + table + " where name = ''",
-            "update " + table + " set sequence = sequence where name = '' and name = '-'",
-            "insert into " + table + " select * from " + table + " where name = '' and name = '-'"
-        };
-        for (String sql : statements) {
-            session.execute(sql);
+    /** Skips a table that has passed before. The first check also warns if the server may lose acknowledged commits. */
+    void run(String table, String columns) throws SQLException {
+        if (checked.contains(table)) {
+            return;
         }
-        return true;
+        DatabaseProduct product = sessions.product();
+        boolean unused = sessions.call(session -> {
+            if (!warned) {
+                ServerWarnings.log(session, product);
+                warned = true;
+            }
+            session.execute("select " + columns + " from " + table + " where name = ''");
+            session.execute("update " + table + " set sequence = sequence where name = '' and name = '-'");
+            session.execute("insert into " + table + " select * from " + table + " where name = '' and name = '-'");
+            return true;
+        });
+        checked.add(table);
     }
 
     /** Refuses a row whose name isn't exactly the one asked for: two names that are equal to a collation would share a lease. */

@@ -65,12 +65,12 @@ class SwitchOverTest {
         TestDatabase database = TestDatabase.POSTGRESQL;
         BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
         AtomicInteger notified = new AtomicInteger();
-        Notices notices = new Notices();
+        Notifications notifications = new Notifications();
         HikariDataSource pool = database.newPool(config -> {});
-        Sessions sessions = new Sessions(pool, TestDatabase.PATIENT, notices, timers::add);
+        Sessions sessions = new Sessions(pool, TestDatabase.PATIENT, notifications, timers::add);
         Callable<String> backend = () -> sessions.call(session -> session.value("select pg_backend_pid()"));
-        sessions.opened();
-        try (Closeable unused = notices.watch("exchanged", notified::incrementAndGet)) {
+        sessions.leaseOpened();
+        try (Closeable unused = notifications.watch("exchanged", notified::incrementAndGet)) {
             String first = backend.call();
             await().until(() -> notified.get() > 0);
             await().until(() -> {
@@ -84,7 +84,7 @@ class SwitchOverTest {
 
             await().until(() -> notified.get() > before);
         } finally {
-            sessions.closed();
+            sessions.leaseClosed();
             pool.close();
         }
     }

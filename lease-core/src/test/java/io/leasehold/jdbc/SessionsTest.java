@@ -102,10 +102,10 @@ class SessionsTest {
             return connection;
         });
         AtomicBoolean allGivenBack = new AtomicBoolean();
-        sessions.opened();
+        sessions.leaseOpened();
         Thread slow = startHangingCall(sessions);
         Thread closing = new Thread(() -> {
-            sessions.closed();
+            sessions.leaseClosed();
             allGivenBack.set(connections.stream().allMatch(SessionsTest::isClosed));
         });
         closing.start();
@@ -125,8 +125,8 @@ class SessionsTest {
             free.acquire();
             return TestDatabase.H2_MEMORY.pool().getConnection();
         });
-        Sessions sessions = new Sessions(pool, TestDatabase.PATIENT, new Notices(), timers::add);
-        sessions.opened();
+        Sessions sessions = new Sessions(pool, TestDatabase.PATIENT, new Notifications(), timers::add);
+        sessions.leaseOpened();
         Connection first = sessions.call(Session::connection);
 
         timers.take().run();
@@ -139,7 +139,7 @@ class SessionsTest {
             return first.isClosed();
         });
         assertThat(sessions.call(STATEMENT)).isTrue();
-        sessions.closed();
+        sessions.leaseClosed();
     }
 
     private Thread startHangingCall(Sessions sessions) {
@@ -173,7 +173,8 @@ class SessionsTest {
 
     private static Sessions sessions(Duration timeout, Callable<Connection> connections) {
         DataSource dataSource = proxy(DataSource.class, (self, method, arguments) -> connections.call());
-        return new Sessions(dataSource, new JdbcStores.Options("lease", "lease_state", timeout, false), new Notices());
+        return new Sessions(
+                dataSource, new JdbcStores.Options("lease", "lease_state", timeout, false), new Notifications());
     }
 
     /** Neither runs a statement nor can be aborted until the test is over. */

@@ -1,0 +1,61 @@
+package io.leasehold.jdbc;
+
+import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** One statement and its result. Unlike a {@code FutureTask}, it is cancelled by aborting its connection. */
+final class SessionTask<T extends @Nullable Object> {
+    private final Sessions.Work<T> work;
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+    private Runnable completion = () -> {};
+    private @Nullable Session runningOn;
+    private boolean cancelled;
+
+    SessionTask(Sessions.Work<T> work) {
+        this.work = work;
+    }
+
+    CompletableFuture<T> result() {
+        return result;
+    }
+
+    /** Passes the outcome of {@link #run} to the caller. */
+    void publishResult() {
+        completion.run();
+    }
+
+    /** Returns whether the connection can be used again. */
+    boolean run(Session session) {
+        if (!attach(session)) {
+            return true;
+        }
+        boolean succeeded = false;
+        try {
+            T value = work.run(session);
+            completion = () -> result.complete(value);
+            succeeded = true;
+        } catch (Throwable e) {
+            completion = () -> result.completeExceptionally(e);
+            if (e instanceof SQLException failure && SqlFailure.of(failure) == SqlFailure.READ_ONLY) {
+                // The connection may lead to a former primary, and the pool would hand it out again.
+                session.abort();
+            }
+        }
+        return attach(null) && succeeded;
+    }
+
+    /** Returns false if the task is cancelled. */
+    private synchronized boolean attach(@Nullable Session session) {
+        runningOn = session;
+        return !cancelled;
+    }
+
+    /** The lock delays the end of {@link #run}, so that the abort can't hit the connection's next task. */
+    synchronized void cancel() {
+        cancelled = true;
+        if (runningOn != null) {
+            runningOn.abort();
+        }
+    }
+}
