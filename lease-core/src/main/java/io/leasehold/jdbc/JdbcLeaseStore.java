@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A lease in one row of a table. A claim inserts the row, or updates it on the condition that every column still is what
  * was read; a renew and a release are such updates too. Each is one statement that commits by itself, on a connection and a
- * thread of {@link Sessions}: never part of a transaction of the application, as long as the data source gives each caller a
+ * thread of {@link SessionExecutor}: never part of a transaction of the application, as long as the data source gives each caller a
  * connection of its own.
  *
  * <p>What is needed of the database: a row that is committed stays, and every contender reads and writes at the primary.
@@ -32,14 +32,14 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     private final String name;
     private final JdbcStores.Options options;
     private final String table;
-    private final Sessions sessions;
+    private final SessionExecutor sessions;
     private final TableCheck tableCheck;
     private final Notifications notifications;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile String reported = "";
 
     JdbcLeaseStore(
-            Sessions sessions,
+            SessionExecutor sessions,
             TableCheck tableCheck,
             Notifications notifications,
             String name,

@@ -37,12 +37,16 @@ public final class JdbcStateStore extends ConditionalStateStore {
     private final String name;
 
     private final String table;
-    private final Sessions sessions;
+    private final SessionExecutor sessions;
     private final TableCheck tableCheck;
     private volatile long sizeLimit = SIZE_LIMIT;
 
     JdbcStateStore(
-            DataSource dataSource, Sessions sessions, TableCheck tableCheck, String name, JdbcStores.Options options) {
+            DataSource dataSource,
+            SessionExecutor sessions,
+            TableCheck tableCheck,
+            String name,
+            JdbcStores.Options options) {
         this.transactions = new JdbcTransactions(this, dataSource, sessions, name, options);
         this.name = name;
 

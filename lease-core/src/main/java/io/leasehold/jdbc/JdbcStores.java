@@ -69,7 +69,7 @@ public final class JdbcStores {
     private final DataSource dataSource;
     private final Options options;
     private final Notifications notifications = new Notifications();
-    private final Sessions sessions;
+    private final SessionExecutor sessions;
     private final TableCheck tableCheck;
 
     /**
@@ -82,7 +82,7 @@ public final class JdbcStores {
     public JdbcStores(DataSource dataSource, Options options) {
         this.dataSource = dataSource;
         this.options = options;
-        this.sessions = new Sessions(dataSource, options, notifications);
+        this.sessions = new SessionExecutor(dataSource, options, notifications);
         this.tableCheck = new TableCheck(sessions);
     }
 

@@ -19,13 +19,17 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
 
     private final JdbcStateStore store;
     private final DataSource dataSource;
-    private final Sessions sessions;
+    private final SessionExecutor sessions;
     private final String name;
     private final JdbcStores.Options options;
     private final TableIdentity identity;
 
     JdbcTransactions(
-            JdbcStateStore store, DataSource dataSource, Sessions sessions, String name, JdbcStores.Options options) {
+            JdbcStateStore store,
+            DataSource dataSource,
+            SessionExecutor sessions,
+            String name,
+            JdbcStores.Options options) {
         this.store = store;
         this.dataSource = dataSource;
         this.sessions = sessions;

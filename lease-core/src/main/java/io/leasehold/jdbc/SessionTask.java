@@ -6,13 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /** One statement and its result. Unlike a {@code FutureTask}, it is cancelled by aborting its connection. */
 final class SessionTask<T extends @Nullable Object> {
-    private final Sessions.Work<T> work;
+    private final SessionExecutor.Work<T> work;
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private Runnable completion = () -> {};
     private @Nullable Session runningOn;
     private boolean cancelled;
 
-    SessionTask(Sessions.Work<T> work) {
+    SessionTask(SessionExecutor.Work<T> work) {
         this.work = work;
     }
 

@@ -9,11 +9,11 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Checks that a table exists and may be read and written, with statements that change no row. Thread-safe. */
 final class TableCheck {
-    private final Sessions sessions;
+    private final SessionExecutor sessions;
     private final Set<String> checked = ConcurrentHashMap.newKeySet();
     private volatile boolean warned;
 
-    TableCheck(Sessions sessions) {
+    TableCheck(SessionExecutor sessions) {
         this.sessions = sessions;
     }
 

@@ -31,12 +31,12 @@ final class TableIdentity {
             where upper(table_name) = upper(?) and upper(table_schema) = upper(coalesce(nullif(?, ''), current_schema))
             """;
 
-    private final Sessions sessions;
+    private final SessionExecutor sessions;
     private final String schema;
     private final String table;
     private volatile Optional<String> own = Optional.empty();
 
-    TableIdentity(Sessions sessions, String qualifiedTable) {
+    TableIdentity(SessionExecutor sessions, String qualifiedTable) {
         int dot = qualifiedTable.indexOf('.');
         this.sessions = sessions;
         this.schema = dot < 0 ? "" : qualifiedTable.substring(0, dot);

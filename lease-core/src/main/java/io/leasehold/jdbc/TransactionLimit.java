@@ -76,7 +76,8 @@ enum TransactionLimit {
      * Runs the statement by which a successor replaces the state. If it has to wait for a lock, and nothing happens in
      * the transaction that has it, another connection makes H2 end that one. Only its administrators may do so.
      */
-    static <T> T asSuccessor(Session successor, Sessions others, Sessions.Work<T> work) throws SQLException {
+    static <T> T asSuccessor(Session successor, SessionExecutor others, SessionExecutor.Work<T> work)
+            throws SQLException {
         AtomicBoolean waits = new AtomicBoolean(successor.product().equals("H2"));
         if (waits.get()) {
             String sql = "select abort_session(blocker.session_id) from information_schema.sessions successor"

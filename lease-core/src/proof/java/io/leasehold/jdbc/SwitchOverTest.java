@@ -67,7 +67,7 @@ class SwitchOverTest {
         AtomicInteger notified = new AtomicInteger();
         Notifications notifications = new Notifications();
         HikariDataSource pool = database.newPool(config -> {});
-        Sessions sessions = new Sessions(pool, TestDatabase.PATIENT, notifications, timers::add);
+        SessionExecutor sessions = new SessionExecutor(pool, TestDatabase.PATIENT, notifications, timers::add);
         Callable<String> backend = () -> sessions.call(session -> session.value("select pg_backend_pid()"));
         sessions.leaseOpened();
         try (Closeable unused = notifications.watch("exchanged", notified::incrementAndGet)) {

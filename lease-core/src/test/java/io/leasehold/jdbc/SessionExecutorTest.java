@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** When a call to a database ends that the driver does not end. */
-class SessionsTest {
-    private static final Sessions.Work<Boolean> STATEMENT = session -> session.execute("select 1");
+class SessionExecutorTest {
+    private static final SessionExecutor.Work<Boolean> STATEMENT = session -> session.execute("select 1");
 
     private final CountDownLatch over = new CountDownLatch(1);
 
@@ -37,7 +37,7 @@ class SessionsTest {
     @RepeatedTest(value = 5, failureThreshold = 1)
     @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void aCallEndsInItsTimeThoughItsConnectionCannotBeAborted() {
-        Sessions sessions = sessions(Duration.ofMillis(100), this::hanging);
+        SessionExecutor sessions = sessions(Duration.ofMillis(100), this::hanging);
         try {
             assertThatThrownBy(() -> sessions.call(STATEMENT))
                     .isInstanceOf(SQLTimeoutException.class)
@@ -50,7 +50,7 @@ class SessionsTest {
     @Test
     @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void aConnectionThatHangsHoldsUpNoOtherCall() throws Exception {
-        Sessions sessions = sessions(Duration.ofMinutes(1), TestDatabase.H2_MEMORY.pool()::getConnection);
+        SessionExecutor sessions = sessions(Duration.ofMinutes(1), TestDatabase.H2_MEMORY.pool()::getConnection);
         Thread hanging = startHangingCall(sessions);
         assertThat(sessions.call(STATEMENT)).isTrue();
         assertThat(hanging.isAlive()).isTrue();
@@ -67,7 +67,7 @@ class SessionsTest {
             }
             return method.invoke(connection, arguments);
         });
-        Sessions sessions = sessions(Duration.ofMinutes(1), () -> failing);
+        SessionExecutor sessions = sessions(Duration.ofMinutes(1), () -> failing);
         assertThatThrownBy(() -> sessions.call(STATEMENT)).hasRootCauseInstanceOf(OutOfMemoryError.class);
         assertThat(connection.isClosed()).isTrue();
     }
@@ -76,7 +76,7 @@ class SessionsTest {
     @Test
     void aConnectionToADatabaseThatTakesNoWritesIsEnded() {
         List<String> calls = new CopyOnWriteArrayList<>();
-        Sessions sessions = sessions(Duration.ofMinutes(1), () -> {
+        SessionExecutor sessions = sessions(Duration.ofMinutes(1), () -> {
             Connection connection = TestDatabase.H2_MEMORY.pool().getConnection();
             return proxy(Connection.class, (self, method, arguments) -> {
                 calls.add(method.getName());
@@ -96,7 +96,7 @@ class SessionsTest {
     @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void theLastLeaseIsClosedWhenEveryConnectionIsGivenBack() throws Exception {
         List<Connection> connections = new CopyOnWriteArrayList<>();
-        Sessions sessions = sessions(Duration.ofMinutes(1), () -> {
+        SessionExecutor sessions = sessions(Duration.ofMinutes(1), () -> {
             Connection connection = TestDatabase.H2_MEMORY.pool().getConnection();
             connections.add(connection);
             return connection;
@@ -106,10 +106,10 @@ class SessionsTest {
         Thread slow = startHangingCall(sessions);
         Thread closing = new Thread(() -> {
             sessions.leaseClosed();
-            allGivenBack.set(connections.stream().allMatch(SessionsTest::isClosed));
+            allGivenBack.set(connections.stream().allMatch(SessionExecutorTest::isClosed));
         });
         closing.start();
-        await().until(() -> connections.stream().anyMatch(SessionsTest::isClosed));
+        await().until(() -> connections.stream().anyMatch(SessionExecutorTest::isClosed));
         over.countDown();
         closing.join();
         slow.join();
@@ -125,7 +125,7 @@ class SessionsTest {
             free.acquire();
             return TestDatabase.H2_MEMORY.pool().getConnection();
         });
-        Sessions sessions = new Sessions(pool, TestDatabase.PATIENT, new Notifications(), timers::add);
+        SessionExecutor sessions = new SessionExecutor(pool, TestDatabase.PATIENT, new Notifications(), timers::add);
         sessions.leaseOpened();
         Connection first = sessions.call(Session::connection);
 
@@ -142,7 +142,7 @@ class SessionsTest {
         sessions.leaseClosed();
     }
 
-    private Thread startHangingCall(Sessions sessions) {
+    private Thread startHangingCall(SessionExecutor sessions) {
         AtomicBoolean begun = new AtomicBoolean();
         Thread caller = new Thread(() -> assertThatNoException()
                 .isThrownBy(() -> sessions.call(session -> {
@@ -171,9 +171,9 @@ class SessionsTest {
         }
     }
 
-    private static Sessions sessions(Duration timeout, Callable<Connection> connections) {
+    private static SessionExecutor sessions(Duration timeout, Callable<Connection> connections) {
         DataSource dataSource = proxy(DataSource.class, (self, method, arguments) -> connections.call());
-        return new Sessions(
+        return new SessionExecutor(
                 dataSource, new JdbcStores.Options("lease", "lease_state", timeout, false), new Notifications());
     }
 

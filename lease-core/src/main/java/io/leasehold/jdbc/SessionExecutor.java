@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * hangs or waits for a lock, another worker starts. While a lease is open, one worker keeps its connection, so that an
  * exhausted pool can't prevent a renewal. That worker is replaced regularly, so that the pool can retire the connection.
  */
-final class Sessions {
-    private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
+final class SessionExecutor {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionExecutor.class);
 
     /** A statement that lost a conflict wrote nothing, and usually succeeds the next time. */
     private static final int MAX_ATTEMPTS = 4;
@@ -53,7 +53,7 @@ final class Sessions {
     private volatile @Nullable DatabaseProduct product;
     private int openLeases;
 
-    Sessions(DataSource dataSource, JdbcStores.Options options, Notifications notifications) {
+    SessionExecutor(DataSource dataSource, JdbcStores.Options options, Notifications notifications) {
         this(
                 dataSource,
                 options,
@@ -63,7 +63,8 @@ final class Sessions {
     }
 
     /** @param afterPeriod delays a task by the time for which a connection is kept */
-    Sessions(DataSource dataSource, JdbcStores.Options options, Notifications notifications, Executor afterPeriod) {
+    SessionExecutor(
+            DataSource dataSource, JdbcStores.Options options, Notifications notifications, Executor afterPeriod) {
         this.dataSource = dataSource;
         this.options = options;
         this.notifications = notifications;
