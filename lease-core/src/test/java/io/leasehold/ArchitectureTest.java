@@ -89,7 +89,7 @@ class ArchitectureTest {
                 .as("a store does I/O on its caller's thread, unless there is a reason")
                 .containsOnly(
                         "DirectoryWatcher", // The watch service needs a waiting thread.
-                        "Sessions", // A JDBC call can block beyond its timeout.
+                        "SessionExecutor", // A JDBC call can block beyond its timeout.
                         "TransactionLimit", // Ends the transactions that block a new leader.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
                         "PodProcess"); // Checks in the background that its pod is visible.
