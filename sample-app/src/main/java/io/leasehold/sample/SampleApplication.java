@@ -12,7 +12,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 public class SampleApplication {
     private static final String USAGE = """
             Usage: java -jar sample-app.jar ROLE [options]
-              demo                         starts all the others, disturbs them, and ends with a table
+              demo                         starts the other roles, injects faults, and prints the results
               backend, publisher, replica, feeds
                                            one process; options are Spring Boot's, such as --lease.ttl=10s
             """;

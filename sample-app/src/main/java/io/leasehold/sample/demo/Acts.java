@@ -1,6 +1,6 @@
 package io.leasehold.sample.demo;
 
-import io.leasehold.sample.demo.Ledger.Leader;
+import io.leasehold.sample.demo.Database.Leader;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,18 +9,18 @@ import java.util.Locale;
 /** The course of the demo: what is started, disturbed and ended. Used by one thread. */
 final class Acts {
     private final Processes processes;
-    private final Ledger ledger;
+    private final Database database;
     private final Terminal terminal;
     private final DemoOptions options;
     private final Poller poller;
     private final List<String> handOvers = new ArrayList<>();
 
-    Acts(Processes processes, Ledger ledger, Terminal terminal, DemoOptions options) {
+    Acts(Processes processes, Database database, Terminal terminal, DemoOptions options) {
         this.processes = processes;
-        this.ledger = ledger;
+        this.database = database;
         this.terminal = terminal;
         this.options = options;
-        this.poller = new Poller(processes, options.patience());
+        this.poller = new Poller(processes, options.timeout());
     }
 
     /** Plays all acts, with the backend running; returns whether all checks passed. */
@@ -31,7 +31,7 @@ final class Acts {
             processes.start(replica);
             terminal.line(replica + " for Prometheus: " + processes.prometheusUrl(replica));
         }
-        poller.until("one replica led and stored orders", () -> ledger.ordersOf(leader().epoch()) > 0);
+        poller.until("one replica led and stored orders", () -> database.ordersOf(leader().epoch()) > 0);
         terminal.line(leader() + ": leads");
         rest();
 
@@ -53,7 +53,7 @@ final class Acts {
 
         terminal.heading("Act 4: the leader is shut down in good order");
         Leader closed = leader();
-        processes.close(closed.replica(), options.patience());
+        processes.close(closed.replica(), options.timeout());
         awaitSuccessor("shut down", closed);
         rest();
         boolean good = end();
@@ -73,7 +73,7 @@ final class Acts {
         awaitReaders(6, 6);
         processes.start(killed);
         awaitReaders(4, 4, 4);
-        long wrong = ledger.readWrongly();
+        long wrong = database.faultyFeeds();
         terminal.line("Feeds with an entry that was lost or read twice: " + wrong);
         return wrong == 0;
     }
@@ -81,17 +81,17 @@ final class Acts {
     private void awaitReaders(Integer... feeds) throws Exception {
         poller.until(
                 "the feeds were shared " + List.of(feeds),
-                () -> List.copyOf(ledger.readers().values()).equals(List.of(feeds)));
-        terminal.line("Feeds by instance: " + ledger.readers());
+                () -> List.copyOf(database.readers().values()).equals(List.of(feeds)));
+        terminal.line("Feeds by instance: " + database.readers());
     }
 
     private Leader leader() throws SQLException {
-        return ledger.leader();
+        return database.leader();
     }
 
     private boolean hasSuccessor(Leader old) throws SQLException {
         Leader now = leader();
-        return now.epoch() > old.epoch() && ledger.ordersOf(now.epoch()) > 0;
+        return now.epoch() > old.epoch() && database.ordersOf(now.epoch()) > 0;
     }
 
     private void awaitSuccessor(String disturbance, Leader old) throws Exception {
@@ -106,30 +106,30 @@ final class Acts {
     private void rest() throws Exception {
         long untilNs = System.nanoTime() + options.calm().toNanos();
         poller.until("some time had passed", () -> System.nanoTime() - untilNs > 0);
-        terminal.line("published " + ledger.published() + ", stored " + ledger.orders());
+        terminal.line("published " + database.published() + ", stored " + database.orders());
     }
 
     /** What is published while the processes end is not counted. */
     private boolean end() throws Exception {
         terminal.heading("End: the leader catches up");
-        long published = ledger.published();
+        long published = database.published();
         poller.until("everything that was published was stored", () -> lost(published) == 0);
         terminal.heading("Result");
         row("orders published", published);
-        row("orders lost", ledger.lost("orders", published));
-        row("orders stored twice", ledger.ordersTwice());
-        row("payments lost", ledger.lost("payments", published));
+        row("orders lost", database.lost("orders", published));
+        row("orders stored twice", database.ordersTwice());
+        row("payments lost", database.lost("payments", published));
         terminal.plain("");
         terminal.plain("  hand-over            from         to           next order after");
         handOvers.forEach(terminal::plain);
         terminal.plain("");
-        boolean good = ledger.ordersTwice() == 0;
+        boolean good = database.ordersTwice() == 0;
         terminal.plain(good ? "Nothing was lost, and nothing was stored twice." : "The run is not good.");
         return good;
     }
 
     private long lost(long upTo) throws SQLException {
-        return ledger.lost("orders", upTo) + ledger.lost("payments", upTo);
+        return database.lost("orders", upTo) + database.lost("payments", upTo);
     }
 
     private void row(String name, long figure) {

@@ -99,19 +99,19 @@ public final class Demo {
                 The leader stores the orders. It is killed, frozen and shut down; each time the other instance takes over.""");
         terminal.plain("Watch it live: " + new LivePage(processes.leaseUrls()).url());
         processes.start(Processes.BACKEND);
-        try (Ledger ledger = connect(processes)) {
-            return new Acts(processes, ledger, terminal, options).play();
+        try (Database database = connect(processes)) {
+            return new Acts(processes, database, terminal, options).play();
         }
     }
 
-    private Ledger connect(Processes processes) throws InterruptedException {
+    private Database connect(Processes processes) throws InterruptedException {
         long beganNs = System.nanoTime();
         for (; ; ) {
             processes.requireAlive();
             try {
-                return Ledger.open(processes.databaseUrl());
+                return Database.open(processes.databaseUrl());
             } catch (SQLException e) {
-                if (System.nanoTime() - beganNs > options.patience().toNanos()) {
+                if (System.nanoTime() - beganNs > options.timeout().toNanos()) {
                     throw new IllegalStateException("The database can't be reached", e);
                 }
                 Thread.sleep(POLL_MS);

@@ -10,22 +10,22 @@ import org.springframework.boot.convert.DurationStyle;
  *
  * @param ttl the ttl of the lease
  * @param publishEvery the time from one order to the next
- * @param calm how long the demo lets things run between two disturbances
- * @param patience how long it waits for something that must happen before it gives up
+ * @param calm the pause between two faults
+ * @param timeout how long the demo waits for an expected event; the option {@code --patience}
  */
-record DemoOptions(Duration ttl, Duration publishEvery, Duration calm, Duration patience) {
+record DemoOptions(Duration ttl, Duration publishEvery, Duration calm, Duration timeout) {
     static final String USAGE = """
             Usage: java -jar sample-app.jar demo [options]
               --ttl=3s               the ttl of the lease
               --publish-every=100ms  the time from one order to the next
-              --calm=3s              how long things run between two disturbances
-              --patience=120s        how long to wait for something that must happen
+              --calm=3s              the pause between two faults
+              --patience=120s        the timeout for each expected event
             """;
 
     /**
      * Reads the options.
      *
-     * @throws IllegalArgumentException naming an option that is unknown or no duration above zero
+     * @throws IllegalArgumentException if an option is unknown, or its value is not a positive duration
      */
     static DemoOptions parse(String... args) {
         Map<String, Duration> given = new HashMap<>();
@@ -47,9 +47,9 @@ record DemoOptions(Duration ttl, Duration publishEvery, Duration calm, Duration 
         return options;
     }
 
-    private static Duration take(Map<String, Duration> given, String name, Duration unlessGiven) {
+    private static Duration take(Map<String, Duration> given, String name, Duration defaultValue) {
         Duration value = given.remove(name);
-        return value == null ? unlessGiven : value;
+        return value == null ? defaultValue : value;
     }
 
     private static Duration duration(String arg, String value) {

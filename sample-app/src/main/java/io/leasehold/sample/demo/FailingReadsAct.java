@@ -1,6 +1,6 @@
 package io.leasehold.sample.demo;
 
-import io.leasehold.sample.demo.Ledger.Leader;
+import io.leasehold.sample.demo.Database.Leader;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -19,18 +19,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** The page of the lease, at one address for the whole run: it shows what any replica that answers says. */
+/** Serves the lease page at one address for the whole run, with data from any replica that responds. */
 final class LivePage {
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final int OK = 200;
     private static final int UNAVAILABLE = 503;
     private static final Map<String, String> TYPES =
             Map.of("html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
 
     private final HttpClient client =
-            HttpClient.newBuilder().connectTimeout(PATIENCE).build();
+            HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
     private final HttpServer server;
-    /** The one that answered last comes first. */
+    /** The replica that responded last comes first. */
     private final Deque<URI> replicas;
 
     /** Serves the page as long as this process lives. */
@@ -65,11 +65,11 @@ final class LivePage {
         }
     }
 
-    /** What a replica says; empty if none answers. One that doesn't is asked last from now on. */
+    /** Returns the first successful response, or no bytes. A replica that fails moves to the end of the queue. */
     private byte[] ask() {
         for (int i = 0; i < replicas.size(); i++) {
             HttpRequest request = HttpRequest.newBuilder(replicas.getFirst())
-                    .timeout(PATIENCE)
+                    .timeout(TIMEOUT)
                     .build();
             try {
                 HttpResponse<byte[]> response = client.send(request, BodyHandlers.ofByteArray());

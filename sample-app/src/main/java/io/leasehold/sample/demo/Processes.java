@@ -39,7 +39,7 @@ final class Processes {
     private final DemoOptions options;
     private final Class<?> application;
     private final Map<String, Integer> ports;
-    private final Map<String, Child> running = new ConcurrentHashMap<>();
+    private final Map<String, ChildProcess> running = new ConcurrentHashMap<>();
     private final Signals signals;
 
     Processes(DemoDirectory directory, DemoOptions options, Class<?> application) throws IOException {
@@ -52,7 +52,7 @@ final class Processes {
 
     /** Starts the backend, the publisher or a replica. */
     void start(String name) {
-        running.put(name, Child.start(name, command(name), directory.log(name)));
+        running.put(name, ChildProcess.start(name, command(name), directory.log(name)));
     }
 
     /** Starts the instances on files. Their ports are chosen only now, so that they are still free. */
@@ -65,8 +65,8 @@ final class Processes {
         return directory.lease();
     }
 
-    private Child get(String name) {
-        Child child = running.get(name);
+    private ChildProcess get(String name) {
+        ChildProcess child = running.get(name);
         if (child == null) {
             throw new IllegalStateException("There is no process " + name);
         }
@@ -75,7 +75,7 @@ final class Processes {
 
     /** Throws when a process has ended by itself. */
     void requireAlive() {
-        for (Child child : running.values()) {
+        for (ChildProcess child : running.values()) {
             if (child.endedUnexpectedly()) {
                 throw new IllegalStateException(
                         "The process " + child.name() + " has ended; its log is " + child.log());
@@ -106,7 +106,7 @@ final class Processes {
 
     /** Kills whatever still runs, frozen or not. */
     void killAll() {
-        running.values().forEach(Child::kill);
+        running.values().forEach(ChildProcess::kill);
     }
 
     /** Whether a replica has started: its web server is the last to do so. */

@@ -1,4 +1,4 @@
-/** The demo: it starts the processes, disturbs them, and counts what the database has. */
+/** The demo: starts the processes, injects faults, and counts the rows in the database. */
 @NullMarked
 package io.leasehold.sample.demo;
 

@@ -8,26 +8,26 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** A process that the demo has started. Safe for use by several threads. */
-final class Child {
+final class ChildProcess {
     private final String name;
     private final Process process;
     private final Path log;
     private volatile boolean meantToEnd;
 
-    private Child(String name, Process process, Path log) {
+    private ChildProcess(String name, Process process, Path log) {
         this.name = name;
         this.process = process;
         this.log = log;
     }
 
     /** Starts a process whose output goes to a file. */
-    static Child start(String name, List<String> command, Path log) {
+    static ChildProcess start(String name, List<String> command, Path log) {
         try {
             Process process = new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())
                     .start();
-            return new Child(name, process, log);
+            return new ChildProcess(name, process, log);
         } catch (IOException e) {
             throw new IllegalStateException("The process " + name + " cannot be started", e);
         }

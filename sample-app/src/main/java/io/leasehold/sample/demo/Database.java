@@ -8,13 +8,13 @@ import java.sql.Statement;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What the database says of the run. Used by one thread. */
-final class Ledger implements AutoCloseable {
+/** Queries the database that the processes write to. Used by one thread. */
+final class Database implements AutoCloseable {
     /**
      * The replica that leads, or led last.
      *
      * @param replica its name
-     * @param epoch its epoch; 0 where nobody has led
+     * @param epoch its epoch; 0 before the first election
      */
     record Leader(String replica, long epoch) {
         @Override
@@ -25,16 +25,16 @@ final class Ledger implements AutoCloseable {
 
     private final Connection connection;
 
-    private Ledger(Connection connection) {
+    private Database(Connection connection) {
         this.connection = connection;
     }
 
     /** Connects to the database of the run. */
-    static Ledger open(String url) throws SQLException {
-        return new Ledger(DriverManager.getConnection(url));
+    static Database open(String url) throws SQLException {
+        return new Database(DriverManager.getConnection(url));
     }
 
-    /** The lease's own table says who leads. It has more leases: the replicas' seats, and the partitions. */
+    /** Reads the leader from the lease table, which also has rows for member leases and partitions. */
     Leader leader() throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet found = statement.executeQuery("select holder, epoch from lease where name = 'sample'")) {
@@ -60,13 +60,13 @@ final class Ledger implements AutoCloseable {
         return count("from (select number from orders group by number having count(*) > 1)");
     }
 
-    /** How many of the numbers up to one were published and are not in a table. */
+    /** Counts the published numbers up to {@code upTo} that are missing from a table. */
     long lost(String table, long upTo) throws SQLException {
         return count("from published p where number <= " + upTo + " and not exists (select 1 from " + table
                 + " s where s.number = p.number)");
     }
 
-    /** How many feeds each instance has read last. */
+    /** Counts, for each instance, the feeds whose newest entry it stored. */
     SortedMap<String, Integer> readers() throws SQLException {
         SortedMap<String, Integer> readers = new TreeMap<>();
         try (Statement statement = connection.createStatement();
@@ -79,8 +79,8 @@ final class Ledger implements AutoCloseable {
         return readers;
     }
 
-    /** How many entries of feeds were left out or read twice: each feed has the numbers from 1 on. */
-    long readWrongly() throws SQLException {
+    /** Counts the feeds with a missing or duplicate entry. Each feed numbers its entries from 1. */
+    long faultyFeeds() throws SQLException {
         return count("from (select feed from readings group by feed"
                 + " having count(*) <> max(number) or count(distinct number) <> max(number))");
     }
