@@ -10,6 +10,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -70,9 +71,44 @@ class DemoIT {
                 .containsPattern("the claim on disk is still that of [FG], epoch \\d+: ok")
                 .containsPattern("[FG] is alive, reads again, and is back in the election")
                 .doesNotContain("FAILED");
+        assertStartsAreReported(text);
+        assertEventsAreInOrder(text);
         try (var left = Files.list(directory)) {
             assertThat(left).containsExactly(output);
         }
+    }
+
+    private static void assertStartsAreReported(String text) {
+        assertThat(text).containsSubsequence("starting backend", "backend is up", "Act 1");
+        assertThat(text).containsSubsequence("starting publisher", "publisher is up");
+        for (String replica : List.of("A", "B")) {
+            assertThat(text).containsSubsequence("starting A, B", replica + " is up", "Act 2");
+        }
+        assertThat(text).containsSubsequence("starting F, G", "Act 3", "Act 5", "starting C, D, E", "Act 6");
+    }
+
+    private static void assertEventsAreInOrder(String text) {
+        assertThat(text)
+                .containsSubsequence("Act 2", ": is killed", ": leads", "first order", "starting", "is up", "Act 3")
+                .containsSubsequence("Act 3", ": is frozen", ": leads", ": is resumed", "no longer leads", "Act 4")
+                .containsSubsequence("Act 4", ": is shut down", ": leads", "first order", "Result")
+                .containsSubsequence("Act 4", ": is shut down", "has exited", "Result")
+                .containsSubsequence("Act 5", "all its reads fail", "has stepped down", "does not: ok", "Act 6")
+                .containsSubsequence("Act 6", "D=4", "D is killed", "{C=6, E=6}", "starting D", "D is up", "D=4");
+        // A standby waits for the lease to expire, so these events never happen together.
+        assertPrintedApart(text, ": is frozen", ": leads");
+        assertPrintedApart(text, ": has stepped down", ": leads");
+    }
+
+    /** Compares the time on the line of an event with the time on the line of the event that follows it. */
+    private static void assertPrintedApart(String text, String first, String second) {
+        int index = text.indexOf(first);
+        assertThat(timeOfLine(text, index)).as(text).isLessThan(timeOfLine(text, text.indexOf(second, index)));
+    }
+
+    private static double timeOfLine(String text, int index) {
+        String line = text.substring(text.lastIndexOf('\n', index) + 1, index);
+        return Double.parseDouble(line.substring(0, line.indexOf(" s ")));
     }
 
     /** Whether the page that the demo names has live data after a fail-over. */

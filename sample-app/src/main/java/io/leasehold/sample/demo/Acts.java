@@ -5,134 +5,186 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 
-/** The course of the demo: what is started, disturbed and ended. Used by one thread. */
+/** The script of the demo: starts processes, injects faults and checks the results. Used by one thread. */
 final class Acts {
+    private static final String FAILOVER_ROW = "  %-20s %-12s %-12s %s";
+
     private final Processes processes;
     private final Database database;
     private final Terminal terminal;
     private final DemoOptions options;
     private final Poller poller;
-    private final List<String> handOvers = new ArrayList<>();
+    private final InstanceClient client;
+    private final List<String> failovers = new ArrayList<>();
 
-    Acts(Processes processes, Database database, Terminal terminal, DemoOptions options) {
+    /** The leader that was printed last. */
+    private Leader announced = Leader.NONE;
+
+    Acts(Processes processes, Database database, Poller poller, Terminal terminal, DemoOptions options) {
         this.processes = processes;
         this.database = database;
+        this.poller = poller;
         this.terminal = terminal;
         this.options = options;
-        this.poller = new Poller(processes, options.timeout());
+        this.client = new InstanceClient(processes, options.timeout());
     }
 
-    /** Plays all acts, with the backend running; returns whether all checks passed. */
+    /**
+     * Runs all acts, with the backend already up. The instances of acts 5 and 6 start early, during steps that mostly wait and
+     * that tolerate the extra load.
+     *
+     * @return whether all checks passed
+     */
     boolean play() throws Exception {
-        terminal.heading("Act 1: a publisher and the replicas A and B start");
-        processes.start(Processes.PUBLISHER);
+        electFirstLeader();
+        runUndisturbed();
+        killLeader();
+        processes.start(Processes.ON_FILES, "for act 5");
+        runUndisturbed();
+        freezeLeader();
+        runUndisturbed();
+        shutDownLeader();
+        runUndisturbed();
+        boolean passed = countOrders();
+
+        FailingReadsAct failingReads = new FailingReadsAct(processes, client, poller, terminal, options.ttl());
+        passed &= failingReads.failBriefly();
+        processes.start(Processes.READERS, "for act 6");
+        passed &= failingReads.failPastTheTtl();
+
+        return shareFeeds() && passed;
+    }
+
+    private void electFirstLeader() throws Exception {
+        terminal.heading("Act 1: the replicas A and B elect a leader, which stores the orders");
+        processes.start(List.of(Processes.PUBLISHER), "to send orders and payments");
+        processes.start(Processes.REPLICAS, "to store them");
         for (String replica : Processes.REPLICAS) {
-            processes.start(replica);
-            terminal.line(replica + " for Prometheus: " + processes.prometheusUrl(replica));
+            terminal.event(replica + " for Prometheus: " + processes.prometheusUrl(replica));
         }
-        poller.until("one replica led and stored orders", () -> database.ordersOf(leader().epoch()) > 0);
-        terminal.line(leader() + ": leads");
-        rest();
+        awaitLeaderAfter(Leader.NONE, "the replicas to start and elect a leader");
+        poller.awaitUp(Processes.REPLICAS);
+    }
 
+    private void killLeader() throws Exception {
         terminal.heading("Act 2: the leader is killed (SIGKILL), and started again");
-        Leader killed = leader();
-        processes.kill(killed.replica());
-        awaitSuccessor("killed (SIGKILL)", killed);
-        processes.start(killed.replica());
-        poller.until(killed.replica() + " was up again", () -> processes.isUp(killed.replica()));
-        rest();
-
-        terminal.heading("Act 3: the leader is frozen (SIGSTOP) until past its ttl, and thawed (SIGCONT)");
-        Leader frozen = leader();
-        processes.freeze(frozen.replica());
-        awaitSuccessor("frozen (SIGSTOP)", frozen);
-        processes.thaw(frozen.replica());
-        terminal.line(frozen + ": is thawed, and finds that it leads no more");
-        rest();
-
-        terminal.heading("Act 4: the leader is shut down in good order");
-        Leader closed = leader();
-        processes.close(closed.replica(), options.timeout());
-        awaitSuccessor("shut down", closed);
-        rest();
-        boolean good = end();
-        good &= new FailingReadsAct(processes, poller, terminal, options.ttl()).play();
-        return shareFeeds() && good;
+        Leader leader = database.leader();
+        processes.kill(leader.replica());
+        awaitFailover(leader, "killed (SIGKILL)");
+        restart(leader.replica());
     }
 
-    /** Work that all instances share. */
-    private boolean shareFeeds() throws Exception {
-        terminal.heading("Encore: three instances share 12 feeds. One is killed, and started again");
-        for (String reader : Processes.READERS) {
-            processes.start(reader);
+    private void freezeLeader() throws Exception {
+        terminal.heading("Act 3: the leader is frozen (SIGSTOP) for longer than its ttl, and resumed (SIGCONT)");
+        Leader leader = database.leader();
+        String replica = leader.replica();
+        processes.freeze(replica);
+        awaitFailover(leader, "frozen (SIGSTOP)");
+        processes.resume(replica);
+        terminal.event(leader + ": is resumed (SIGCONT)");
+        // On a busy machine, the replica can win a later epoch before the first poll.
+        poller.await(
+                replica + " to step down",
+                () -> !client.isLeader(replica) || client.gauge(replica, "lease_epoch") > leader.epoch());
+        terminal.event(leader + ": reports that it no longer leads");
+    }
+
+    private void shutDownLeader() throws Exception {
+        terminal.heading("Act 4: the leader is shut down gracefully");
+        Leader leader = database.leader();
+        processes.stop(leader.replica());
+        awaitFailover(leader, "shut down");
+        poller.awaitExit(leader.replica());
+    }
+
+    /** Prints the fault that was just injected, and measures the time until a successor stores an order. */
+    private void awaitFailover(Leader old, String fault) throws Exception {
+        long startNs = System.nanoTime();
+        terminal.event(old + ": is " + fault);
+        Leader successor = awaitLeaderAfter(old, "the standby to take over");
+        String time = String.format(Locale.ROOT, "%.2f s", (System.nanoTime() - startNs) / 1e9);
+        failovers.add(FAILOVER_ROW.formatted(fault, old, successor, time));
+    }
+
+    /** Waits until a leader with a higher epoch has stored an order. Prints each such leader when it appears. */
+    private Leader awaitLeaderAfter(Leader old, String description) throws Exception {
+        poller.await(description, () -> pollLeader(old));
+        poller.await("the leader to store an order", () -> pollLeader(old) && database.ordersOf(announced.epoch()) > 0);
+        terminal.event(announced + ": has stored its first order");
+        return announced;
+    }
+
+    private boolean pollLeader(Leader old) throws SQLException {
+        Leader leader = database.leader();
+        if (leader.epoch() <= old.epoch()) {
+            return false;
         }
-        awaitReaders(4, 4, 4);
-        String killed = Processes.READERS.get(1);
-        processes.kill(killed);
-        awaitReaders(6, 6);
-        processes.start(killed);
-        awaitReaders(4, 4, 4);
-        long wrong = database.faultyFeeds();
-        terminal.line("Feeds with an entry that was lost or read twice: " + wrong);
-        return wrong == 0;
+        if (!leader.equals(announced)) {
+            announced = leader;
+            terminal.event(leader + ": leads");
+        }
+        return true;
     }
 
-    private void awaitReaders(Integer... feeds) throws Exception {
-        poller.until(
-                "the feeds were shared " + List.of(feeds),
-                () -> List.copyOf(database.readers().values()).equals(List.of(feeds)));
-        terminal.line("Feeds by instance: " + database.readers());
+    private void restart(String name) throws Exception {
+        processes.start(List.of(name), "again");
+        poller.awaitUp(List.of(name));
     }
 
-    private Leader leader() throws SQLException {
-        return database.leader();
+    private void runUndisturbed() throws Exception {
+        poller.pause(options.calm());
+        terminal.event("published " + database.published() + ", stored " + database.orders());
     }
 
-    private boolean hasSuccessor(Leader old) throws SQLException {
-        Leader now = leader();
-        return now.epoch() > old.epoch() && database.ordersOf(now.epoch()) > 0;
-    }
-
-    private void awaitSuccessor(String disturbance, Leader old) throws Exception {
-        long beganNs = System.nanoTime();
-        poller.until("another replica led and stored orders", () -> hasSuccessor(old));
-        double seconds = (System.nanoTime() - beganNs) / 1e9;
-        terminal.line(old + ": was " + disturbance);
-        terminal.line(leader() + ": leads, and has stored the next order");
-        handOvers.add(String.format(Locale.ROOT, "  %-20s %-12s %-12s %8.2f s", disturbance, old, leader(), seconds));
-    }
-
-    private void rest() throws Exception {
-        long untilNs = System.nanoTime() + options.calm().toNanos();
-        poller.until("some time had passed", () -> System.nanoTime() - untilNs > 0);
-        terminal.line("published " + database.published() + ", stored " + database.orders());
-    }
-
-    /** What is published while the processes end is not counted. */
-    private boolean end() throws Exception {
-        terminal.heading("End: the leader catches up");
+    /** The publisher keeps running, so the count of lost messages covers those published before this call. */
+    private boolean countOrders() throws Exception {
         long published = database.published();
-        poller.until("everything that was published was stored", () -> lost(published) == 0);
-        terminal.heading("Result");
+        poller.await(
+                "all published orders and payments to be stored",
+                () -> database.lost("orders", published) + database.lost("payments", published) == 0);
+        long duplicates = database.ordersTwice();
+        terminal.heading("Result of acts 1 to 4");
         row("orders published", published);
         row("orders lost", database.lost("orders", published));
-        row("orders stored twice", database.ordersTwice());
+        row("orders stored twice", duplicates);
         row("payments lost", database.lost("payments", published));
-        terminal.plain("");
-        terminal.plain("  hand-over            from         to           next order after");
-        handOvers.forEach(terminal::plain);
-        terminal.plain("");
-        boolean good = database.ordersTwice() == 0;
-        terminal.plain(good ? "Nothing was lost, and nothing was stored twice." : "The run is not good.");
-        return good;
-    }
-
-    private long lost(long upTo) throws SQLException {
-        return database.lost("orders", upTo) + database.lost("payments", upTo);
+        terminal.heading(FAILOVER_ROW.formatted("failover", "from", "to", "next order after"));
+        failovers.forEach(terminal::plain);
+        terminal.heading(
+                duplicates == 0
+                        ? "Nothing was lost, and nothing was stored twice."
+                        : "FAILED: orders were stored twice.");
+        return duplicates == 0;
     }
 
     private void row(String name, long figure) {
         terminal.plain(String.format(Locale.ROOT, "  %-20s %d", name, figure));
+    }
+
+    private boolean shareFeeds() throws Exception {
+        terminal.heading("Act 6: C, D and E share 12 feeds. One of them is killed, and started again");
+        poller.awaitUp(Processes.READERS);
+        awaitFeedsEach(4);
+        String killed = Processes.READERS.get(1);
+        processes.kill(killed);
+        terminal.event(killed + " is killed (SIGKILL)");
+        awaitFeedsEach(6);
+        restart(killed);
+        awaitFeedsEach(4);
+        long faulty = database.faultyFeeds();
+        terminal.event("feeds with an entry that was lost or read twice: " + faulty);
+        return faulty == 0;
+    }
+
+    private void awaitFeedsEach(int share) throws Exception {
+        Map<String, Integer> expected = new TreeMap<>();
+        Processes.READERS.stream().filter(processes::isUp).forEach(reader -> expected.put(reader, share));
+        poller.await(
+                "each instance to read " + share + " feeds",
+                () -> database.readers().equals(expected));
+        terminal.event("feeds by instance: " + expected);
     }
 }

@@ -1,72 +1,77 @@
 package io.leasehold.sample.demo;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Locale;
 
-/** A process that the demo has started. Safe for use by several threads. */
+/** A process that the demo has started. Used by one thread, except that any thread may call {@link #kill()}. */
 final class ChildProcess {
+    enum State {
+        STARTING,
+        UP,
+        STOPPING,
+        EXITED
+    }
+
     private final String name;
     private final Process process;
     private final Path log;
-    private volatile boolean meantToEnd;
+    private final Path readyFile;
+    private final long startNs = System.nanoTime();
+    private volatile State state = State.STARTING;
 
-    private ChildProcess(String name, Process process, Path log) {
+    private ChildProcess(String name, Process process, Path log, Path readyFile) {
         this.name = name;
         this.process = process;
         this.log = log;
+        this.readyFile = readyFile;
     }
 
-    /** Starts a process whose output goes to a file. */
-    static ChildProcess start(String name, List<String> command, Path log) {
-        try {
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile())
-                    .start();
-            return new ChildProcess(name, process, log);
-        } catch (IOException e) {
-            throw new IllegalStateException("The process " + name + " cannot be started", e);
-        }
-    }
-
-    String name() {
-        return name;
+    /** Starts a process that writes its output to the log, and creates the ready file when it is up. */
+    static ChildProcess start(String name, List<String> command, Path log, Path readyFile) throws IOException {
+        Files.deleteIfExists(readyFile);
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        return new ChildProcess(name, process, log, readyFile);
     }
 
     long pid() {
         return process.pid();
     }
 
-    Path log() {
-        return log;
+    State state() {
+        return state;
     }
 
-    /** Whether it has ended although nobody told it to. */
-    boolean endedUnexpectedly() {
-        return !meantToEnd && !process.isAlive();
+    /** Updates the state, and prints a change. Throws if the process has exited unexpectedly. */
+    void poll(Terminal terminal) {
+        if (process.isAlive()) {
+            if (state == State.STARTING && Files.exists(readyFile)) {
+                state = State.UP;
+                double seconds = (System.nanoTime() - startNs) / 1e9;
+                terminal.event(String.format(Locale.ROOT, "%s is up after %.1f s", name, seconds));
+            }
+        } else if (state == State.STOPPING) {
+            state = State.EXITED;
+            terminal.event(name + " has exited");
+        } else if (state != State.EXITED) {
+            throw new IllegalStateException("The process " + name + " exited unexpectedly; its log is " + log);
+        }
     }
 
-    /** Kills it with SIGKILL, frozen or not, and waits until it has ended. */
+    /** Sends SIGKILL, which also ends a frozen process, and waits for the exit. */
     void kill() {
-        meantToEnd = true;
+        state = State.EXITED;
         process.destroyForcibly().onExit().join();
     }
 
-    /** Closes its standard input, which ends it, and kills it where it has not ended in time. */
-    void close(Duration patience) throws InterruptedException {
-        meantToEnd = true;
-        try {
-            process.getOutputStream().close();
-        } catch (IOException e) {
-            throw new UncheckedIOException("The standard input of the process " + name + " cannot be closed", e);
-        }
-        if (!process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
-            process.destroyForcibly().waitFor();
-            throw new IllegalStateException("The process " + name + " did not end; its log is " + log);
-        }
+    /** Requests a graceful shutdown by closing the standard input. Does not wait. */
+    void stop() throws IOException {
+        state = State.STOPPING;
+        process.getOutputStream().close();
     }
 }

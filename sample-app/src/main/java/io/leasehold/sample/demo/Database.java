@@ -17,6 +17,8 @@ final class Database implements AutoCloseable {
      * @param epoch its epoch; 0 before the first election
      */
     record Leader(String replica, long epoch) {
+        static final Leader NONE = new Leader("none", 0);
+
         @Override
         public String toString() {
             return replica + ", epoch " + epoch;
@@ -40,7 +42,7 @@ final class Database implements AutoCloseable {
                 ResultSet found = statement.executeQuery("select holder, epoch from lease where name = 'sample'")) {
             return found.next()
                     ? new Leader(found.getString("holder").split("-", 2)[0], found.getLong("epoch"))
-                    : new Leader("nobody", 0);
+                    : Leader.NONE;
         }
     }
 
@@ -70,10 +72,10 @@ final class Database implements AutoCloseable {
     SortedMap<String, Integer> readers() throws SQLException {
         SortedMap<String, Integer> readers = new TreeMap<>();
         try (Statement statement = connection.createStatement();
-                ResultSet found = statement.executeQuery("select instance, count(*) from readings r where number ="
-                        + " (select max(number) from readings where feed = r.feed) group by instance")) {
+                ResultSet found = statement.executeQuery(
+                        "select distinct on (feed) feed, number, instance from readings order by feed, number desc")) {
             while (found.next()) {
-                readers.put(found.getString(1), found.getInt(2));
+                readers.merge(found.getString("instance"), 1, Integer::sum);
             }
         }
         return readers;

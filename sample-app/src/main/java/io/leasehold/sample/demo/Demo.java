@@ -3,31 +3,28 @@ package io.leasehold.sample.demo;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 
-/** Runs the sample as real processes, disturbs them, and counts what is in the database. */
+/** Runs the sample as real processes, injects faults, and counts the rows in the database. */
 public final class Demo {
     private enum Stage {
-        /** The acts are on. */
-        PLAYING,
-        /** This process is told to end while they are. */
+        RUNNING,
+        /** The JVM began to shut down during the acts. */
         INTERRUPTED,
-        /** The verdict is good. */
-        GOOD,
-        /** The verdict is not, or there is none. */
-        NOT_GOOD
+        PASSED,
+        /** A check failed, or the demo could not finish. */
+        FAILED
     }
 
-    private static final long POLL_MS = 100;
-    private static final int GOOD = 0;
-    private static final int NOT_GOOD = 1;
-    private static final int NOT_CARRIED_OUT = 2;
+    private static final int EXIT_PASSED = 0;
+    private static final int EXIT_FAILED = 1;
+    private static final int EXIT_UNFINISHED = 2;
 
     private final DemoOptions options;
     private final Class<?> application;
     private final Terminal terminal;
-    private volatile Stage stage = Stage.PLAYING;
+    private volatile Stage stage = Stage.RUNNING;
 
     private Demo(DemoOptions options, Class<?> application, Terminal terminal) {
         this.options = options;
@@ -42,20 +39,20 @@ public final class Demo {
      * @param application the main class, whose jar or class path the processes run with
      * @param out where to print
      * @return the exit status: 0 when all checks passed, 1 when one failed, 2 when the
-     *     demo could not be carried out
+     *     demo could not finish
      */
     public static int run(String[] args, Class<?> application, PrintStream out) {
-        Terminal terminal = new Terminal(out);
+        Terminal terminal = new Terminal(out, System::nanoTime);
         if (System.getProperty("os.name").startsWith("Windows")) {
             terminal.plain("The demo freezes processes with SIGSTOP, which Windows does not have. Use Linux or macOS.");
-            return NOT_CARRIED_OUT;
+            return EXIT_UNFINISHED;
         }
         DemoOptions options;
         try {
             options = DemoOptions.parse(args);
         } catch (IllegalArgumentException e) {
             terminal.plain(e.getMessage() + System.lineSeparator() + DemoOptions.USAGE);
-            return NOT_CARRIED_OUT;
+            return EXIT_UNFINISHED;
         }
         return new Demo(options, application, terminal).run();
     }
@@ -63,69 +60,56 @@ public final class Demo {
     private int run() {
         try {
             DemoDirectory directory = DemoDirectory.create();
-            Processes processes = new Processes(directory, options, application);
-            Thread atTheEnd = new Thread(() -> cleanUp(processes, directory), "demo-clean-up");
-            Runtime.getRuntime().addShutdownHook(atTheEnd);
+            Processes processes = new Processes(directory, options, application, terminal);
+            Thread shutdownHook = new Thread(() -> cleanUp(processes, directory), "demo-clean-up");
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
             return playToTheEnd(processes);
         } catch (IOException e) {
-            throw new UncheckedIOException("The demo cannot keep its files", e);
+            throw new UncheckedIOException("The demo cannot create its temporary files", e);
         }
     }
 
     private int playToTheEnd(Processes processes) {
-        boolean good = false;
+        boolean passed = false;
         try {
-            good = play(processes);
-            return good ? GOOD : NOT_GOOD;
+            passed = play(processes);
+            return passed ? EXIT_PASSED : EXIT_FAILED;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return NOT_CARRIED_OUT;
+            return EXIT_UNFINISHED;
         } catch (Exception e) {
             if (stage != Stage.INTERRUPTED) {
-                terminal.heading("The demo could not be carried out: " + e.getMessage());
+                terminal.heading("The demo could not finish: " + e.getMessage());
                 Optional.ofNullable(e.getCause()).ifPresent(cause -> terminal.plain("Cause: " + cause));
             }
-            return NOT_CARRIED_OUT;
+            return EXIT_UNFINISHED;
         } finally {
-            if (stage == Stage.PLAYING) {
-                stage = good ? Stage.GOOD : Stage.NOT_GOOD;
+            if (stage == Stage.RUNNING) {
+                stage = passed ? Stage.PASSED : Stage.FAILED;
             }
         }
     }
 
     private boolean play(Processes processes) throws Exception {
         terminal.plain("""
-                Starts a message broker with a database, a publisher of orders, and two replicas, each as a process of its own.
-                The leader stores the orders. It is killed, frozen and shut down; each time the other instance takes over.""");
+                Starts a message broker with a database, a publisher of orders, and two replicas, each in its own process.
+                The leader stores the orders. It is killed, frozen and shut down, and each time the standby takes over.""");
         terminal.plain("Watch it live: " + new LivePage(processes.leaseUrls()).url());
-        processes.start(Processes.BACKEND);
-        try (Database database = connect(processes)) {
-            return new Acts(processes, database, terminal, options).play();
+        Poller poller = new Poller(processes, terminal, options.timeout());
+        processes.start(List.of(Processes.BACKEND), "with the broker and the database");
+        poller.awaitUp(List.of(Processes.BACKEND));
+        try (Database database = Database.open(processes.databaseUrl())) {
+            return new Acts(processes, database, poller, terminal, options).play();
         }
     }
 
-    private Database connect(Processes processes) throws InterruptedException {
-        long beganNs = System.nanoTime();
-        for (; ; ) {
-            processes.requireAlive();
-            try {
-                return Database.open(processes.databaseUrl());
-            } catch (SQLException e) {
-                if (System.nanoTime() - beganNs > options.timeout().toNanos()) {
-                    throw new IllegalStateException("The database can't be reached", e);
-                }
-                Thread.sleep(POLL_MS);
-            }
-        }
-    }
-
-    /** Runs when the demo ends, and when it is interrupted, whose run nobody needs any more. */
+    /** Runs when the JVM shuts down. Keeps the logs only if the run failed. */
     private void cleanUp(Processes processes, DemoDirectory directory) {
-        if (stage == Stage.PLAYING) {
+        if (stage == Stage.RUNNING) {
             stage = Stage.INTERRUPTED;
         }
         processes.killAll();
-        if (stage == Stage.NOT_GOOD) {
+        if (stage == Stage.FAILED) {
             terminal.plain("The logs of the run are in " + directory.path());
             return;
         }

@@ -37,6 +37,10 @@ record DemoDirectory(Path path) {
         return path.resolve(process + ".log");
     }
 
+    Path readyFile(String process) {
+        return path.resolve(process + ".ready");
+    }
+
     /** Deletes it and everything in it. */
     void delete() throws IOException {
         List<Path> deepestFirst;

@@ -68,9 +68,8 @@ final class LivePage {
     /** Returns the first successful response, or no bytes. A replica that fails moves to the end of the queue. */
     private byte[] ask() {
         for (int i = 0; i < replicas.size(); i++) {
-            HttpRequest request = HttpRequest.newBuilder(replicas.getFirst())
-                    .timeout(TIMEOUT)
-                    .build();
+            HttpRequest request =
+                    HttpRequest.newBuilder(replicas.getFirst()).timeout(TIMEOUT).build();
             try {
                 HttpResponse<byte[]> response = client.send(request, BodyHandlers.ofByteArray());
                 if (response.statusCode() == OK) {

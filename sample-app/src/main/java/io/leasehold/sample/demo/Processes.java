@@ -1,13 +1,12 @@
 package io.leasehold.sample.demo;
 
+import io.leasehold.sample.demo.ChildProcess.State;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.boot.system.ApplicationHome;
 
 /**
- * The processes of a run: the same Java, and the same jar or class path, in other roles. Safe for use by several threads.
+ * The processes of a run. Each runs this jar or class path in another role. Used by one thread, except that any thread may call
+ * {@link #killAll()}.
  */
 final class Processes {
     static final String BACKEND = "backend";
@@ -38,27 +38,29 @@ final class Processes {
     private final DemoDirectory directory;
     private final DemoOptions options;
     private final Class<?> application;
+    private final Terminal terminal;
     private final Map<String, Integer> ports;
     private final Map<String, ChildProcess> running = new ConcurrentHashMap<>();
     private final Signals signals;
 
-    Processes(DemoDirectory directory, DemoOptions options, Class<?> application) throws IOException {
+    Processes(DemoDirectory directory, DemoOptions options, Class<?> application, Terminal terminal)
+            throws IOException {
         this.directory = directory;
         this.options = options;
         this.application = application;
+        this.terminal = terminal;
         this.ports = freePorts(List.of(BACKEND, DATABASE_PORT, REPLICAS.get(0), REPLICAS.get(1)));
         this.signals = Signals.open();
     }
 
-    /** Starts the backend, the publisher or a replica. */
-    void start(String name) {
-        running.put(name, ChildProcess.start(name, command(name), directory.log(name)));
-    }
-
-    /** Starts the instances on files. Their ports are chosen only now, so that they are still free. */
-    void startOnFiles() throws IOException {
-        ports.putAll(freePorts(ON_FILES));
-        ON_FILES.forEach(this::start);
+    /** Starts processes, and prints their names with the purpose. Does not wait until they are up. */
+    void start(List<String> names, String purpose) throws IOException {
+        // Ports are chosen as late as possible, so that they are still free.
+        ports.putAll(freePorts(names.stream().filter(ON_FILES::contains).toList()));
+        for (String name : names) {
+            running.put(name, ChildProcess.start(name, command(name), directory.log(name), directory.readyFile(name)));
+        }
+        terminal.event("starting " + String.join(", ", names) + " " + purpose);
     }
 
     Path leaseDirectory() {
@@ -73,20 +75,22 @@ final class Processes {
         return child;
     }
 
-    /** Throws when a process has ended by itself. */
-    void requireAlive() {
-        for (ChildProcess child : running.values()) {
-            if (child.endedUnexpectedly()) {
-                throw new IllegalStateException(
-                        "The process " + child.name() + " has ended; its log is " + child.log());
-            }
-        }
+    /** Prints the processes that are up or have exited since the last call. Throws if one exited unexpectedly. */
+    void poll() {
+        running.values().forEach(child -> child.poll(terminal));
     }
 
-    /** Ends a process in good order. */
-    void close(String name, Duration patience) throws InterruptedException {
-        get(name).close(patience);
-        running.remove(name);
+    boolean isUp(String name) {
+        return get(name).state() == State.UP;
+    }
+
+    boolean hasExited(String name) {
+        return get(name).state() == State.EXITED;
+    }
+
+    /** Requests a graceful shutdown. Does not wait. */
+    void stop(String name) throws IOException {
+        get(name).stop();
     }
 
     /** SIGKILL. */
@@ -100,30 +104,20 @@ final class Processes {
     }
 
     /** SIGCONT. */
-    void thaw(String name) {
+    void resume(String name) {
         signals.send("CONT", get(name).pid());
     }
 
-    /** Kills whatever still runs, frozen or not. */
+    /** Kills all processes, including frozen ones. */
     void killAll() {
         running.values().forEach(ChildProcess::kill);
     }
 
-    /** Whether a replica has started: its web server is the last to do so. */
-    boolean isUp(String replica) {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port(replica))) {
-            return socket.isConnected();
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
-    /** Where a Prometheus can scrape a replica. */
     String prometheusUrl(String replica) {
         return "http://127.0.0.1:" + port(replica) + "/actuator/prometheus";
     }
 
-    /** Where the replicas tell how the lease stands. */
+    /** The replicas' lease endpoints. */
     List<URI> leaseUrls() {
         return REPLICAS.stream()
                 .map(replica -> URI.create("http://127.0.0.1:" + port(replica) + "/actuator/lease"))
@@ -149,7 +143,7 @@ final class Processes {
         command.add("-Djava.io.tmpdir=" + directory.temporary());
         command.addAll(code());
         command.add(replica ? "replica" : reader ? "feeds" : onFiles ? "faulty-files" : name);
-        command.add("--sample.child=true");
+        command.add("--sample.ready-file=" + directory.readyFile(name));
         command.add("--sample.broker-port=" + port(BACKEND));
         command.add("--sample.database-port=" + port(DATABASE_PORT));
         command.add("--sample.publish-every=" + options.publishEvery().toMillis() + "ms");
@@ -173,7 +167,7 @@ final class Processes {
                 : List.of("-cp", System.getProperty("java.class.path"), application.getName());
     }
 
-    /** Ports that nobody listens on at the moment. They are chosen together, so that no two are the same. */
+    /** Finds unused ports. All sockets stay open until the end, so that the ports differ. */
     private static Map<String, Integer> freePorts(List<String> names) throws IOException {
         Map<String, Integer> ports = new ConcurrentHashMap<>();
         List<ServerSocket> sockets = new ArrayList<>();

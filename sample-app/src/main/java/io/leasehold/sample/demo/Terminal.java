@@ -2,31 +2,45 @@ package io.leasehold.sample.demo;
 
 import java.io.PrintStream;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Locale;
+import java.util.function.LongSupplier;
 
-/** What the demo prints while it runs: lines with the time since its start. Used by one thread. */
+/** Prints the demo's output as whole lines without control characters, so that it reads the same in a file. */
 final class Terminal {
-    private final PrintStream out;
-    private final Instant begin = Instant.now();
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
 
-    Terminal(PrintStream out) {
+    private final PrintStream out;
+    private final LongSupplier clockNs;
+    private final long startNs;
+    private volatile long lastOutputNs;
+
+    Terminal(PrintStream out, LongSupplier clockNs) {
         this.out = out;
+        this.clockNs = clockNs;
+        this.startNs = clockNs.getAsLong();
+        this.lastOutputNs = startNs;
     }
 
     void heading(String text) {
-        out.println();
-        out.println(text);
+        plain("");
+        plain(text);
     }
 
-    /** A line about now. */
-    void line(String text) {
-        double seconds = Duration.between(begin, Instant.now()).toMillis() / 1000.0;
-        out.println(String.format(Locale.ROOT, "  %6.1f s  %s", seconds, text));
+    /** Prints a line with the time since the demo started. */
+    void event(String text) {
+        plain(String.format(Locale.ROOT, "  %6.1f s  %s", (clockNs.getAsLong() - startNs) / 1e9, text));
     }
 
-    /** A line outside the course of time. */
+    /** Prints a line only if there has been no output for the progress interval. */
+    void progress(String text) {
+        if (clockNs.getAsLong() - lastOutputNs >= PROGRESS_INTERVAL.toNanos()) {
+            event("... " + text);
+        }
+    }
+
+    /** Prints a line without a time. */
     void plain(String text) {
         out.println(text);
+        lastOutputNs = clockNs.getAsLong();
     }
 }
