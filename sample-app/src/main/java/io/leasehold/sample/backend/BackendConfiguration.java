@@ -1,8 +1,10 @@
 package io.leasehold.sample.backend;
 
 import java.sql.SQLException;
+import org.apache.activemq.artemis.core.server.embedded.EmbeddedActiveMQ;
 import org.h2.tools.Server;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.artemis.autoconfigure.ArtemisConfigurationCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -12,6 +14,12 @@ import org.springframework.context.annotation.Profile;
 @Configuration(proxyBeanMethods = false)
 @Profile("backend")
 class BackendConfiguration {
+
+    /** The demo uses lazy initialization, and no bean depends on the two servers. */
+    @Bean
+    static LazyInitializationExcludeFilter eagerServers() {
+        return LazyInitializationExcludeFilter.forBeanTypes(EmbeddedActiveMQ.class, Server.class);
+    }
 
     @Bean
     ArtemisConfigurationCustomizer acceptLocalConnections(@Value("${sample.broker-port}") int port) {

@@ -29,9 +29,17 @@ final class Processes {
     /** The instances whose lease is in files, and whose reads can be made to fail. */
     static final List<String> ON_FILES = List.of("F", "G");
 
-    /** Small and quick to start, and without files that a killed process would leave behind. */
-    private static final List<String> JVM_OPTIONS =
-            List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
+    /**
+     * Options for a fast start. Bytecode verification is off because the processes run the same jar as the demo; keep it on in
+     * production. Without performance data, a killed process leaves no file behind.
+     */
+    private static final List<String> JVM_OPTIONS = List.of(
+            "-Xmx192m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
+            "-XX:-UsePerfData");
 
     private static final String DATABASE_PORT = "database";
 
@@ -152,6 +160,10 @@ final class Processes {
         }
         if (replica || onFiles) {
             command.add("--server.port=" + port(name));
+        } else {
+            // The demo does not call these processes, so they need no web server, endpoints or meters.
+            command.add("--spring.main.web-application-type=none");
+            command.add("--spring.main.lazy-initialization=true");
         }
         if (replica || reader || onFiles) {
             command.add("--lease.holder-id=" + name);
