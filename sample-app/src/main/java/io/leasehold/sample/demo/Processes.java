@@ -1,13 +1,12 @@
 package io.leasehold.sample.demo;
 
+import io.leasehold.sample.demo.ChildProcess.State;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.boot.system.ApplicationHome;
 
 /**
- * The processes of a run: the same Java, and the same jar or class path, in other roles. Safe for use by several threads.
+ * The processes of a run. Each runs this jar or class path in another role. Used by one thread, except that any thread may call
+ * {@link #killAll()}.
  */
 final class Processes {
     static final String BACKEND = "backend";
@@ -29,64 +29,76 @@ final class Processes {
     /** The instances whose lease is in files, and whose reads can be made to fail. */
     static final List<String> ON_FILES = List.of("F", "G");
 
-    /** Small and quick to start, and without files that a killed process would leave behind. */
-    private static final List<String> JVM_OPTIONS =
-            List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
+    /**
+     * Options for a fast start. Bytecode verification is off because the processes run the same jar as the demo; keep it on in
+     * production. Without performance data, a killed process leaves no file behind.
+     */
+    private static final List<String> JVM_OPTIONS = List.of(
+            "-Xmx192m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
+            "-XX:-UsePerfData");
 
     private static final String DATABASE_PORT = "database";
 
     private final DemoDirectory directory;
     private final DemoOptions options;
     private final Class<?> application;
+    private final Terminal terminal;
     private final Map<String, Integer> ports;
-    private final Map<String, Child> running = new ConcurrentHashMap<>();
+    private final Map<String, ChildProcess> running = new ConcurrentHashMap<>();
     private final Signals signals;
 
-    Processes(DemoDirectory directory, DemoOptions options, Class<?> application) throws IOException {
+    Processes(DemoDirectory directory, DemoOptions options, Class<?> application, Terminal terminal)
+            throws IOException {
         this.directory = directory;
         this.options = options;
         this.application = application;
+        this.terminal = terminal;
         this.ports = freePorts(List.of(BACKEND, DATABASE_PORT, REPLICAS.get(0), REPLICAS.get(1)));
         this.signals = Signals.open();
     }
 
-    /** Starts the backend, the publisher or a replica. */
-    void start(String name) {
-        running.put(name, Child.start(name, command(name), directory.log(name)));
-    }
-
-    /** Starts the instances on files. Their ports are chosen only now, so that they are still free. */
-    void startOnFiles() throws IOException {
-        ports.putAll(freePorts(ON_FILES));
-        ON_FILES.forEach(this::start);
+    /** Starts processes, and prints their names with the purpose. Does not wait until they are up. */
+    void start(List<String> names, String purpose) throws IOException {
+        // Ports are chosen as late as possible, so that they are still free.
+        ports.putAll(freePorts(names.stream().filter(ON_FILES::contains).toList()));
+        for (String name : names) {
+            running.put(name, ChildProcess.start(name, command(name), directory.log(name), directory.readyFile(name)));
+        }
+        terminal.event("starting " + String.join(", ", names) + " " + purpose);
     }
 
     Path leaseDirectory() {
         return directory.lease();
     }
 
-    private Child get(String name) {
-        Child child = running.get(name);
+    private ChildProcess get(String name) {
+        ChildProcess child = running.get(name);
         if (child == null) {
             throw new IllegalStateException("There is no process " + name);
         }
         return child;
     }
 
-    /** Throws when a process has ended by itself. */
-    void requireAlive() {
-        for (Child child : running.values()) {
-            if (child.endedUnexpectedly()) {
-                throw new IllegalStateException(
-                        "The process " + child.name() + " has ended; its log is " + child.log());
-            }
-        }
+    /** Prints the processes that are up or have exited since the last call. Throws if one exited unexpectedly. */
+    void poll() {
+        running.values().forEach(child -> child.poll(terminal));
     }
 
-    /** Ends a process in good order. */
-    void close(String name, Duration patience) throws InterruptedException {
-        get(name).close(patience);
-        running.remove(name);
+    boolean isUp(String name) {
+        return get(name).state() == State.UP;
+    }
+
+    boolean hasExited(String name) {
+        return get(name).state() == State.EXITED;
+    }
+
+    /** Requests a graceful shutdown. Does not wait. */
+    void stop(String name) throws IOException {
+        get(name).stop();
     }
 
     /** SIGKILL. */
@@ -100,30 +112,20 @@ final class Processes {
     }
 
     /** SIGCONT. */
-    void thaw(String name) {
+    void resume(String name) {
         signals.send("CONT", get(name).pid());
     }
 
-    /** Kills whatever still runs, frozen or not. */
+    /** Kills all processes, including frozen ones. */
     void killAll() {
-        running.values().forEach(Child::kill);
+        running.values().forEach(ChildProcess::kill);
     }
 
-    /** Whether a replica has started: its web server is the last to do so. */
-    boolean isUp(String replica) {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port(replica))) {
-            return socket.isConnected();
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
-    /** Where a Prometheus can scrape a replica. */
     String prometheusUrl(String replica) {
         return "http://127.0.0.1:" + port(replica) + "/actuator/prometheus";
     }
 
-    /** Where the replicas tell how the lease stands. */
+    /** The replicas' lease endpoints. */
     List<URI> leaseUrls() {
         return REPLICAS.stream()
                 .map(replica -> URI.create("http://127.0.0.1:" + port(replica) + "/actuator/lease"))
@@ -149,7 +151,7 @@ final class Processes {
         command.add("-Djava.io.tmpdir=" + directory.temporary());
         command.addAll(code());
         command.add(replica ? "replica" : reader ? "feeds" : onFiles ? "faulty-files" : name);
-        command.add("--sample.child=true");
+        command.add("--sample.ready-file=" + directory.readyFile(name));
         command.add("--sample.broker-port=" + port(BACKEND));
         command.add("--sample.database-port=" + port(DATABASE_PORT));
         command.add("--sample.publish-every=" + options.publishEvery().toMillis() + "ms");
@@ -158,6 +160,10 @@ final class Processes {
         }
         if (replica || onFiles) {
             command.add("--server.port=" + port(name));
+        } else {
+            // The demo does not call these processes, so they need no web server, endpoints or meters.
+            command.add("--spring.main.web-application-type=none");
+            command.add("--spring.main.lazy-initialization=true");
         }
         if (replica || reader || onFiles) {
             command.add("--lease.holder-id=" + name);
@@ -173,7 +179,7 @@ final class Processes {
                 : List.of("-cp", System.getProperty("java.class.path"), application.getName());
     }
 
-    /** Ports that nobody listens on at the moment. They are chosen together, so that no two are the same. */
+    /** Finds unused ports. All sockets stay open until the end, so that the ports differ. */
     private static Map<String, Integer> freePorts(List<String> names) throws IOException {
         Map<String, Integer> ports = new ConcurrentHashMap<>();
         List<ServerSocket> sockets = new ArrayList<>();
