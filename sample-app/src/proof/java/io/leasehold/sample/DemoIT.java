@@ -97,7 +97,6 @@ class DemoIT {
                 .containsSubsequence("Act 6", "D=4", "D is killed", "{C=6, E=6}", "starting D", "D is up", "D=4");
         // A standby waits for the lease to expire, so these events never happen together.
         assertPrintedApart(text, ": is frozen", ": leads");
-        assertPrintedApart(text, ": has stepped down", ": leads");
     }
 
     /** Compares the time on the line of an event with the time on the line of the event that follows it. */

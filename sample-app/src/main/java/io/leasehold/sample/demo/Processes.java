@@ -29,17 +29,9 @@ final class Processes {
     /** The instances whose lease is in files, and whose reads can be made to fail. */
     static final List<String> ON_FILES = List.of("F", "G");
 
-    /**
-     * Options for a fast start. Bytecode verification is off because the processes run the same jar as the demo; keep it on in
-     * production. Without performance data, a killed process leaves no file behind.
-     */
-    private static final List<String> JVM_OPTIONS = List.of(
-            "-Xmx192m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-XX:+UnlockDiagnosticVMOptions",
-            "-XX:-BytecodeVerificationRemote",
-            "-XX:-UsePerfData");
+    /** Options for a fast start. Without performance data, a killed process leaves no file behind. */
+    private static final List<String> JVM_OPTIONS =
+            List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
 
     private static final String DATABASE_PORT = "database";
 
