@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
 
-/** One test's namespace on a real API server. The application has the Role from the README in it. */
+/** One test's namespace on a real API server. The application has the Role from docs/kubernetes.md in it. */
 final class TestNamespace implements AutoCloseable {
     private final String name = "shop-" + UUID.randomUUID();
     private final ApiServer server;
@@ -34,10 +34,10 @@ final class TestNamespace implements AutoCloseable {
                         .build())
                 .create();
         SubjectRulesReviewStatus before = rules();
-        String readme = Files.readString(Path.of("README.md"));
-        int start = readme.indexOf("apiVersion: rbac.authorization.k8s.io/v1");
+        String page = Files.readString(Path.of("docs/kubernetes.md"));
+        int start = page.indexOf("apiVersion: rbac.authorization.k8s.io/v1");
         Role role = admin.getKubernetesSerialization()
-                .unmarshal(readme.substring(start, readme.indexOf("```", start)), Role.class);
+                .unmarshal(page.substring(start, page.indexOf("```", start)), Role.class);
         role.getMetadata().setNamespace(name);
         admin.resource(role).create();
         bind(role.getMetadata().getName());

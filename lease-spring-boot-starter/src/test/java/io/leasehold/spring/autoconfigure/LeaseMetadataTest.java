@@ -2,7 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.spring.Readme;
+import io.leasehold.spring.manual.Manual;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -17,8 +17,8 @@ class LeaseMetadataTest {
     private final List<Map<String, Object>> properties = properties();
 
     @Test
-    void theReadmeListsEveryPropertyAndNoOther() throws IOException {
-        assertThat(Readme.table("## Properties").keySet())
+    void theManualListsEveryPropertyAndNoOther() {
+        assertThat(Manual.page("properties.md").table("## All properties").keySet())
                 .containsExactlyInAnyOrderElementsOf(properties.stream()
                         .map(LeaseMetadataTest::name)
                         .filter(name -> name.startsWith("lease."))
@@ -26,12 +26,13 @@ class LeaseMetadataTest {
         assertThat(properties)
                 .filteredOn(property -> name(property).matches("management\\..*\\.(enabled|access)"))
                 .hasSize(5)
-                .allSatisfy(property -> assertThat(Readme.text()).contains(name(property)));
+                .allSatisfy(property ->
+                        assertThat(Manual.page("properties.md").text()).contains(name(property)));
     }
 
     @Test
-    void theReadmeHasTheDefaults() throws IOException {
-        Map<String, List<String>> table = Readme.table("## Properties");
+    void theManualHasTheDefaults() {
+        Map<String, List<String>> table = Manual.page("properties.md").table("## All properties");
         Map<String, Object> defaults = properties.stream()
                 .filter(property -> name(property).startsWith("lease.") && property.get("defaultValue") != null)
                 .collect(Collectors.toMap(LeaseMetadataTest::name, property -> property.get("defaultValue")));

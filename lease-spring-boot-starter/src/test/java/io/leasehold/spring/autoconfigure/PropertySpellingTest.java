@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.Readme;
 import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.manual.Manual;
 import io.leasehold.store.LeaseStore;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -171,9 +170,10 @@ class PropertySpellingTest {
     }
 
     @Test
-    void everyDocumentedPropertyIsKnown() throws IOException {
+    void everyDocumentedPropertyIsKnown() {
         assertThat(PropertyKeys.GLOBAL)
-                .containsAll(Readme.table("## Properties").keySet());
+                .containsAll(
+                        Manual.page("properties.md").table("## All properties").keySet());
     }
 
     @ParameterizedTest

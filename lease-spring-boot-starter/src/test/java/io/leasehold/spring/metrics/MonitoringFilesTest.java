@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.Readme;
+import io.leasehold.spring.manual.Manual;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.yaml.snakeyaml.Yaml;
 
-/** The README, the alert rules and the dashboard name what an application really has after a term. */
+/** The manual, the alert rules and the dashboard name what an application really has after a term. */
 class MonitoringFilesTest {
     private static final Pattern SERIES = Pattern.compile("(lease_[a-z_]+)(?:\\{([^}]*)})?");
     private static final Pattern LABEL = Pattern.compile("([a-z]+)\\s*(?:=~|!~|!=|=)");
@@ -95,17 +95,19 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void theReadmeListsEveryMeterAndNoOther() throws IOException {
+    void theManualListsEveryMeterAndNoOther() {
         // Micrometer adds these to observations by itself.
         Set<String> own =
                 meters.stream().filter(name -> !name.endsWith(".active")).collect(Collectors.toSet());
-        assertThat(own).isEqualTo(Readme.table("## Metrics").keySet());
+        assertThat(own)
+                .isEqualTo(Manual.page("monitoring.md").table("## Metrics").keySet());
     }
 
     @Test
-    void theReadmeListsEveryAlertAndNoOther() throws IOException {
+    void theManualListsEveryAlertAndNoOther() throws IOException {
         assertThat(alerts("alert"))
-                .containsExactlyElementsOf(Readme.table("## Alerts").keySet());
+                .containsExactlyElementsOf(
+                        Manual.page("monitoring.md").table("## Alerts").keySet());
     }
 
     @Test
