@@ -1,0 +1,96 @@
+package io.leasehold.spring.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LinksTest {
+    private static final Pattern PAGE_IN_SOURCE = Pattern.compile("lease-[a-z-]+/docs/[a-z-]+\\.md");
+
+    @Test
+    void everyRelativeLinkHasATarget() {
+        List<Page> pages = Manual.pages();
+
+        assertThat(pages.stream().map(Page::path))
+                .contains(Manual.readme().path(), Manual.ROOT.resolve(".github/CONTRIBUTING.md"));
+        assertThat(pages.stream().flatMap(page -> brokenLinks(page).map(link -> page.path() + ": " + link)))
+                .isEmpty();
+    }
+
+    @Test
+    void everyPageThatAMessageNamesExists() {
+        List<String> named = Manual.files(Manual.ROOT, ".java")
+                .flatMap(source ->
+                        PAGE_IN_SOURCE.matcher(Page.read(source).text()).results())
+                .map(MatchResult::group)
+                .toList();
+
+        assertThat(named)
+                .isNotEmpty()
+                .allSatisfy(page -> assertThat(Manual.ROOT.resolve(page)).exists());
+    }
+
+    @Test
+    void theReadmeLinksToEveryPage() {
+        List<Path> linked =
+                Manual.readme().relativeLinks().map(Manual.ROOT::resolve).toList();
+
+        assertThat(Manual.pages().stream()
+                        .map(Page::path)
+                        .filter(path -> path.resolveSibling(".").normalize().endsWith("docs")))
+                .isNotEmpty()
+                .isSubsetOf(linked);
+    }
+
+    @Test
+    void aMissingFileOrAnchorIsReported(@TempDir Path directory) throws IOException {
+        Files.writeString(directory.resolve("other.md"), """
+                # From `a1`: Java API
+                ## Limits
+                ## Limits
+                ```yaml
+                # comment
+                ```
+                """);
+        Path page = Files.writeString(directory.resolve("page.md"), """
+                # Title
+                [good](other.md) [good](#title) [good](other.md#from-a1-java-api) [good](other.md#limits-1)
+                [not checked](https://example.org/missing.md) `[no link](code.md)`
+                [bad](missing.md) [bad](#missing) [bad](other.md#limits-2) [bad](other.md#comment)
+                [![bad](missing.png)](other.md#title) <img src="missing.svg">
+
+                [reference]: gone.md
+                """);
+
+        assertThat(brokenLinks(Page.read(page)))
+                .containsExactlyInAnyOrder(
+                        "missing.md",
+                        "#missing",
+                        "other.md#limits-2",
+                        "other.md#comment",
+                        "missing.png",
+                        "other.md#title",
+                        "missing.svg",
+                        "gone.md");
+    }
+
+    private static Stream<String> brokenLinks(Page page) {
+        return page.relativeLinks().filter(link -> !hasTarget(page, link));
+    }
+
+    private static boolean hasTarget(Page page, String link) {
+        String[] parts = link.split("#", 2);
+        Path target = parts[0].isEmpty() ? page.path() : page.path().resolveSibling(parts[0]);
+        return parts.length == 1
+                ? Files.exists(target)
+                : Files.isRegularFile(target) && Page.read(target).anchors().contains(parts[1]);
+    }
+}
