@@ -1,0 +1,59 @@
+package io.leasehold.spring.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.spring.test.TestLease;
+import io.leasehold.spring.test.TestLeaseConfiguration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.springframework.jms.config.JmsListenerEndpointRegistry;
+import org.springframework.jms.core.JmsTemplate;
+
+/** The examples in listeners.md. The broker is Artemis, in this JVM. */
+class ListenersTest {
+    @Test
+    void theLeaderBooksARepeatedPaymentOnce() {
+        List<String> booked = new CopyOnWriteArrayList<>();
+        Applications.withDatabase(Manual.page("listeners.md").code("sql", "received"), "jms", "artemis")
+                .withPropertyValues("spring.artemis.embedded.queues=payments")
+                .withBean(PaymentService.class, () -> booked::add)
+                .withUserConfiguration(TestLeaseConfiguration.class, PaymentListener.class)
+                .run(context -> {
+                    for (String id : List.of("1", "1", "2")) {
+                        context.getBean(JmsTemplate.class).convertAndSend("payments", "payment " + id, message -> {
+                            message.setStringProperty("paymentId", id);
+                            return message;
+                        });
+                    }
+                    assertThat(context.getBean(JmsListenerEndpointRegistry.class)
+                                    .getListenerContainers())
+                            .singleElement()
+                            .matches(container -> !container.isRunning());
+
+                    context.getBean(TestLease.class).grant();
+
+                    await().until(() -> booked.contains("payment 2"));
+                    assertThat(booked).containsExactly("payment 1", "payment 2");
+                });
+    }
+
+    @Test
+    void theContainerOfAListenerSourceFollowsTheLease() {
+        Applications.with()
+                .withPropertyValues("lease.listeners=feed", "lease.renew-interval=100ms")
+                .withUserConfiguration(TestLeaseConfiguration.class, FeedClient.class, FeedConfiguration.class)
+                .run(context -> {
+                    TestLease lease = context.getBean(TestLease.class);
+                    FeedClient client = context.getBean(FeedClient.class);
+                    assertThat(client.isRunning()).isFalse();
+
+                    lease.grant();
+                    assertThat(client.isRunning()).isTrue();
+
+                    lease.revoke();
+                    assertThat(client.isRunning()).isFalse();
+                });
+    }
+}

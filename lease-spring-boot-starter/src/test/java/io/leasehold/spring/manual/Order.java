@@ -1,0 +1,3 @@
+package io.leasehold.spring.manual;
+
+record Order(long number, String text) {}

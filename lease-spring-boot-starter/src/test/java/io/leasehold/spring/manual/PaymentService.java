@@ -1,0 +1,5 @@
+package io.leasehold.spring.manual;
+
+interface PaymentService {
+    void book(String payment);
+}

@@ -1,0 +1,21 @@
+package io.leasehold.spring.manual;
+
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+
+/** The application that the example of a test starts. */
+@Configuration(proxyBeanMethods = false)
+@ImportAutoConfiguration(AopAutoConfiguration.class)
+@Import(DailyReport.class)
+class ShopApplication {
+    @Bean
+    Clock clock() {
+        return Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
+    }
+}
