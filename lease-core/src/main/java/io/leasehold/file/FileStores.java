@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Leases and their states in directories that all instances share. What that requires of a file system is in the README. */
+/** Leases and their states in directories that all instances share. See {@code docs/files.md} for the requirements. */
 public final class FileStores {
     /**
      * How directories and files are made.

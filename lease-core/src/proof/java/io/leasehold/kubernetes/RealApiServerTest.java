@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The stores on a real kube-apiserver, with only the permissions that the README lists. */
+/** The stores on a real kube-apiserver, with only the permissions that docs/kubernetes.md lists. */
 @Tag("servers")
 class RealApiServerTest {
     private static ApiServer server;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The eight rules of "Files: unverified renewals" in PROTOCOL.md, with faults in the operations of the real file store. {@code
+ * The eight rules of "Files: unverified renewals" in docs/protocol.md, with faults in the operations of the real file store. {@code
  * RenewalMutantsTest} calls these tests by name.
  */
 public class UnverifiedRenewalTest {
