@@ -1,5 +1,8 @@
 package io.leasehold.internal;
 
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
 /**
  * Counts running work, so that a thread can wait until it has finished. Thread-safe.
  *
@@ -52,5 +55,24 @@ public final class InFlight {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Like {@link #awaitNone()}, but returns false if work is still running after the timeout. */
+    public synchronized boolean awaitNone(Duration timeout) {
+        long begunNs = System.nanoTime();
+        long remainingNs = timeout.toNanos();
+        boolean interrupted = false;
+        while (count > 0 && remainingNs > 0) {
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNs);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+            remainingNs = timeout.toNanos() - (System.nanoTime() - begunNs);
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return count == 0;
     }
 }
