@@ -2,21 +2,18 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
-import io.leasehold.internal.InFlight;
 import io.leasehold.spring.internal.Causes;
+import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.container.ContainerAdapter;
+import io.leasehold.spring.internal.container.ListenerGuard;
+import io.leasehold.spring.internal.container.MessageGate;
 import io.leasehold.state.StateFenceException;
-import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.SmartLifecycle;
 
@@ -28,21 +25,15 @@ import org.springframework.context.SmartLifecycle;
  * calls {@link #enter()} before each message and {@link #leave()} after it. Messages that arrive without the lease are then
  * refused, and the lease is not released while a message is being handled.
  *
- * <p>Safe for use by several threads.
+ * <p>Thread-safe.
  */
 public class ListenerContainer {
-    private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);
-    private static final Duration LONGEST_REFUSAL = Duration.ofSeconds(1);
-    private static final long LOOK_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
-
     private final String name;
     private final SmartLifecycle lifecycle;
-    private final InFlight messages = new InFlight();
-    private final AtomicBoolean refusing = new AtomicBoolean();
-    private volatile @Nullable LeaseListeners followers;
+    private final MessageGate gate;
 
     /**
-     * A container that follows no lease yet.
+     * Creates a container that follows no lease yet.
      *
      * @param name the listener's id or the bean's name
      * @param lifecycle starts and stops the container
@@ -50,10 +41,11 @@ public class ListenerContainer {
     public ListenerContainer(String name, SmartLifecycle lifecycle) {
         this.name = name;
         this.lifecycle = lifecycle;
+        this.gate = new MessageGate(name);
     }
 
     /**
-     * What {@code lease.listeners}, logs and the health call this container.
+     * The name of this container in {@code lease.listeners}, in logs and in the health details.
      *
      * @return the listener's id or the bean's name
      */
@@ -61,14 +53,8 @@ public class ListenerContainer {
         return name;
     }
 
-    /** Whether both are the same container: sources make new objects of this class again and again. */
-    final boolean isSameAs(ListenerContainer other) {
-        return lifecycle == other.lifecycle;
-    }
-
-    /** Follows a lease from now on. */
-    final void follow(LeaseListeners listeners) {
-        followers = listeners;
+    final ContainerAdapter adapter() {
+        return new Adapter(this);
     }
 
     /**
@@ -78,15 +64,15 @@ public class ListenerContainer {
      * @throws NullPointerException when it follows none
      */
     protected final LeaderLease lease() {
-        return Objects.requireNonNull(followers, "follows no lease").lease();
+        return gate.lease();
     }
 
     /**
-     * Keeps the context from starting the container, and puts the guard in front of its listener. Called only for a container
-     * that follows a lease, again and again; does nothing if it was done before.
+     * Keeps the context from starting the container, and puts the guard in front of its listener. Called repeatedly, and only for
+     * a container that follows a lease. It has to be idempotent.
      */
     protected void holdBack() {
-        // SmartLifecycle tells whether it starts by itself, but can't be told not to.
+        // SmartLifecycle has no setter for its auto-startup.
     }
 
     /**
@@ -138,41 +124,25 @@ public class ListenerContainer {
      * @return the calls of {@link #enter()} without their {@link #leave()}
      */
     protected int inFlight() {
-        return messages.count();
-    }
-
-    /** Whether a message is being handled, without asking the container, which might not answer. */
-    final boolean isHandling() {
-        return messages.count() > 0;
+        return gate.messages().count();
     }
 
     /** Waits until no message is being handled. */
     protected final void awaitQuiet() {
-        // Messages of a container that was started again never end.
-        waitWhile(() -> !isRunning() && inFlight() > 0);
+        // A container that was started again never runs out of messages.
+        BooleanSupplier draining = () -> !isRunning() && inFlight() > 0;
+        Waits.awaitNone(gate.messages(), draining, Waits.NO_TIMEOUT);
+        // A subclass can also count the container's consumers, which give no signal.
+        waitWhile(draining);
     }
 
     /**
-     * Waits for something that no callback tells. An interrupt does not end the wait.
+     * Polls a condition that has no callback. An interrupt does not end the wait.
      *
-     * @param condition is asked again every millisecond, until it is false
+     * @param condition is checked every millisecond, until it is false
      */
     protected static void waitWhile(BooleanSupplier condition) {
-        boolean interrupted = false;
-        while (condition.getAsBoolean()) {
-            LockSupport.parkNanos(LOOK_AGAIN_NS);
-            // Otherwise the next pause would not be one.
-            interrupted |= Thread.interrupted();
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    /** The same, but not for longer than the limit. */
-    static void waitWhile(BooleanSupplier condition, Duration limit) {
-        long begunNs = System.nanoTime();
-        waitWhile(() -> System.nanoTime() - begunNs < limit.toNanos() && condition.getAsBoolean());
+        Waits.pollWhile(condition, Waits.NO_TIMEOUT);
     }
 
     /**
@@ -188,7 +158,7 @@ public class ListenerContainer {
     }
 
     /**
-     * The same for a container that looks for more than the interfaces of its listener.
+     * Like {@link #guarded(Object)}, for a container that needs more than the interfaces of its listener.
      *
      * @param <L> a type that the proxy has too
      * @param listener the container's listener
@@ -197,16 +167,16 @@ public class ListenerContainer {
      */
     @SuppressWarnings("unchecked")
     protected final <L> L guarded(L listener, Consumer<ProxyFactory> customizer) {
-        return (L) new ListenerGuard(this).proxy(listener, customizer);
+        return (L) new ListenerGuard(adapter()).proxy(listener, customizer);
     }
 
     /**
      * The guard alone, for a proxy that the container has made.
      *
-     * @return what to add as its first advice
+     * @return the advice to add first
      */
     protected final MethodInterceptor guard() {
-        return new ListenerGuard(this);
+        return new ListenerGuard(adapter());
     }
 
     /**
@@ -220,8 +190,8 @@ public class ListenerContainer {
     }
 
     /**
-     * Called by the guard before each message. A subclass can tell the container in its own way that a message is refused. It
-     * has to call {@link #enter()}.
+     * Called by the guard before each message. A subclass can report a refused message in the way that its container expects.
+     * It has to call {@link #enter()}.
      *
      * @param arguments what the container has called the listener with
      */
@@ -235,32 +205,15 @@ public class ListenerContainer {
      * @throws NotHolderException when this process does not hold the lease: the message must not be handled
      */
     public final void enter() {
-        // Counted before the look: whoever ends the term after it waits for this message.
-        messages.begin();
-        boolean begun = false;
-        try {
-            LeaseListeners current = followers;
-            if (current != null && !current.beginMessage()) {
-                refuse(current);
-            }
-            refusing.set(false);
-            begun = true;
-        } finally {
-            if (!begun) {
-                messages.end();
-            }
-        }
+        gate.enter(this::isRunning);
     }
 
     /**
-     * To be called after a message has been handled, well or not, on the thread that called {@link #enter()}. For work that goes on
-     * elsewhere there are {@link #awaitAsWell} and {@link #partOfWork}.
+     * To be called after a message has been handled or has failed, on the thread that called {@link #enter()}. For work that
+     * continues on another thread, use {@link #awaitAsWell} and {@link #partOfWork}.
      */
     public final void leave() {
-        if (followers != null) {
-            LeaseListeners.endWork();
-        }
-        messages.end();
+        gate.leave();
     }
 
     /**
@@ -282,31 +235,90 @@ public class ListenerContainer {
      * Counts a message as being handled until a future is complete, whatever thread that is on.
      *
      * @param handled the rest of the work; to be called between {@link #enter()} and {@link #leave()}
-     * @return the same, complete once it isn't counted any more
+     * @return a future that completes once the message is no longer counted
      */
     public final CompletableFuture<Void> awaitAsWell(CompletableFuture<Void> handled) {
-        messages.begin();
-        return handled.whenComplete((done, failure) -> messages.end());
+        gate.messages().begin();
+        return handled.whenComplete((done, failure) -> gate.messages().end());
     }
 
     /**
      * Makes a task part of the message that this thread handles, if it handles one.
      *
-     * @param task what another thread will do
+     * @param task the work for another thread
      * @return the task for that thread
      */
     public static Runnable partOfWork(Runnable task) {
-        return LeaseListeners.partOfWork(task);
+        return LeaderContext.propagate(task);
     }
 
-    private void refuse(LeaseListeners current) {
-        if (refusing.compareAndSet(false, true)) {
-            LOG.warn("Listener {} received a message while this process does not hold the lease; it is refused", name);
+    private record Adapter(ListenerContainer container) implements ContainerAdapter {
+        @Override
+        public String name() {
+            return container.name;
         }
-        current.refused();
-        // The broker redelivers a refused message at once and counts the attempts, so the container stops first.
-        waitWhile(this::isRunning, LONGEST_REFUSAL);
-        throw new NotHolderException(
-                "Listener " + name + " received a message while this process does not hold the lease");
+
+        @Override
+        public SmartLifecycle lifecycle() {
+            return container.lifecycle;
+        }
+
+        @Override
+        public MessageGate gate() {
+            return container.gate;
+        }
+
+        @Override
+        public void holdBack() {
+            // Several threads call this.
+            synchronized (container) {
+                container.holdBack();
+            }
+        }
+
+        @Override
+        public boolean startsByItself() {
+            return container.startsByItself();
+        }
+
+        @Override
+        public boolean isRunning() {
+            return container.isRunning();
+        }
+
+        @Override
+        public @Nullable String failure() {
+            return container.failure();
+        }
+
+        @Override
+        public void start() {
+            container.start();
+        }
+
+        @Override
+        public void stop(Runnable whenStopped) {
+            container.stop(whenStopped);
+        }
+
+        @Override
+        public int inFlight() {
+            return container.inFlight();
+        }
+
+        @Override
+        public void awaitQuiet() {
+            container.awaitQuiet();
+        }
+
+        @Override
+        public void admit(@Nullable Object... arguments) {
+            container.admit(arguments);
+        }
+
+        @Override
+        public void refuseIfTermEnded(Throwable failure, @Nullable Object... arguments) {
+            container.refuseIfTermEnded(failure, arguments);
+        }
     }
 }

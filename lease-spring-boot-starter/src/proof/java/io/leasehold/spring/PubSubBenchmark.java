@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.internal.Waits;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +38,7 @@ class PubSubBenchmark {
                 MessagingInstance leader = setUp.start(server, store, flowControl);
                 MessagingInstance standby = setUp.start(server, store)) {
             CompletableFuture<Long> firstNs = new CompletableFuture<>();
-            leader.work().beforeStoring = () -> ListenerContainer.waitWhile(() -> true, Duration.ofMillis(200));
+            leader.work().beforeStoring = () -> Waits.pollWhile(() -> true, Duration.ofMillis(200));
             standby.work().beforeStoring = () -> firstNs.complete(System.nanoTime());
             leader.work().proceed();
             standby.work().proceed();

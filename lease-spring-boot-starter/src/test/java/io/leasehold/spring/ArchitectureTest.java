@@ -33,6 +33,34 @@ class ArchitectureTest {
             slices().matching("io.leasehold.spring.(**)").should().beFreeOfCycles();
 
     @ArchTest
+    static final ArchRule theTopPackageShowsOnlyTheApi = classes()
+            .that()
+            .resideInAPackage("io.leasehold.spring")
+            .and()
+            .areTopLevelClasses()
+            .and()
+            .doNotHaveSimpleName("package-info")
+            .should()
+            .bePublic();
+
+    @ArchTest
+    static final ArchRule theInternalsKnowNoTechnologyAndNoAutoConfiguration = noClasses()
+            .that()
+            .resideInAPackage("io.leasehold.spring.internal..")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching("io\\.leasehold\\.spring\\.(?!internal\\.)[a-z]+\\..*");
+
+    @ArchTest
+    static final ArchRule transactionsDoNotKnowThePostProcessor = noClasses()
+            .that()
+            .resideInAPackage("..spring.transaction")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching(".*\\.(LeaderOnlyPostProcessor|internal\\.leaderonly\\..*)")
+            .because("LeaderContext has the work that a thread is doing");
+
+    @ArchTest
     static final ArchRule onlyTheMetricsKnowMeters = noClasses()
             .that()
             .resideOutsideOfPackage("..spring.metrics")

@@ -6,33 +6,33 @@ import java.util.function.Consumer;
 import org.springframework.context.SmartLifecycle;
 
 /** A listener container that records what is done with it; what its start does, and when its stop ends, is up to the test. */
-final class FakeContainer implements SmartLifecycle {
+public final class FakeContainer implements SmartLifecycle {
     private final String name;
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private volatile Runnable onStart = () -> {};
     private volatile Consumer<Runnable> onStop = Runnable::run;
     private volatile boolean running;
 
-    FakeContainer(String name) {
+    public FakeContainer(String name) {
         this.name = name;
     }
 
-    FakeContainer onStart(Runnable action) {
+    public FakeContainer onStart(Runnable action) {
         onStart = action;
         return this;
     }
 
     /** The action is given the callback. */
-    FakeContainer onStop(Consumer<Runnable> action) {
+    public FakeContainer onStop(Consumer<Runnable> action) {
         onStop = action;
         return this;
     }
 
-    String name() {
+    public String name() {
         return name;
     }
 
-    List<String> calls() {
+    public List<String> calls() {
         return calls;
     }
 

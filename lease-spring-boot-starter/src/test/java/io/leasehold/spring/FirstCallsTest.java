@@ -191,7 +191,9 @@ class FirstCallsTest {
         });
         replica.context()
                 .getBean(LeaderLifecycle.class)
-                .followers()
+                .managed()
+                .group()
+                .admission()
                 .preparation()
                 .setTimeout(timeout);
         await().until(() -> calls.contains("listener"));

@@ -41,8 +41,8 @@ import org.springframework.jms.config.SimpleJmsListenerEndpoint;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 
 @ExtendWith(OutputCaptureExtension.class)
-class LeaderLifecycleTest {
-    static final LeaseSettings SETTINGS = LeaseSettings.builder("orders")
+public class LeaderLifecycleTest {
+    public static final LeaseSettings SETTINGS = LeaseSettings.builder("orders")
             .ttl(Duration.ofHours(1))
             .renewInterval(Duration.ofMillis(150))
             .drainTimeout(Duration.ofMillis(700))

@@ -76,7 +76,10 @@ class OtherAdviceTest {
         runner.withBean(type).withBean("prices", Poller.class).run(context -> {
             context.getBean(TestLease.class).grant();
             ListenerContainer container = new ListenerContainer("prices", new FakeContainer("prices"));
-            container.follow(context.getBean(LeaderLifecycle.class).followers());
+            container
+                    .adapter()
+                    .gate()
+                    .join(context.getBean(LeaderLifecycle.class).managed().group());
             container.enter();
             try {
                 assertThatThrownBy(() -> context.getBean(Listener.class).receive(failingOnce(() -> endTerm(context))))

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.spring.internal.container.ContainerRegistry;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +25,8 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.type.AnnotationMetadata;
 
 /** An application with a lease in memory and containers that are driven by hand. */
-record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events events) implements AutoCloseable {
+public record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events events)
+        implements AutoCloseable {
 
     /** The ttl is long, so that a slow machine ends no term. */
     static final String[] PROPERTIES = {
@@ -32,29 +34,29 @@ record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events
     };
 
     /** For a test that waits for the drain timeout. */
-    static void shortDrain(ConfigurableApplicationContext context) {
+    public static void shortDrain(ConfigurableApplicationContext context) {
         TestPropertyValues.of("lease.drain-timeout=300ms").applyTo(context);
     }
 
     /** Lets the context's start wait for the first election, however slow the machine is. */
-    static void awaitingTheElection(ConfigurableApplicationContext context) {
+    public static void awaitingTheElection(ConfigurableApplicationContext context) {
         context.getBeanFactory().addBeanPostProcessor(new BeanPostProcessor() {
             @Override
             public Object postProcessBeforeInitialization(Object bean, String name) {
-                if (bean instanceof LeaseFollowers followers) {
-                    followers.setElectionTimeout(Duration.ofMinutes(1));
+                if (bean instanceof ContainerRegistry registry) {
+                    registry.setElectionTimeout(Duration.ofMinutes(1));
                 }
                 return bean;
             }
         });
     }
 
-    static Replica start(LeaseStore store, FakeContainer... containers) {
+    public static Replica start(LeaseStore store, FakeContainer... containers) {
         return start(store, context -> {}, containers);
     }
 
     /** With beans of its own; properties go into the environment. */
-    static Replica start(
+    public static Replica start(
             LeaseStore store, Consumer<GenericApplicationContext> customizer, FakeContainer... containers) {
         List<String> names =
                 List.of(containers).stream().map(FakeContainer::name).toList();
@@ -77,7 +79,7 @@ record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events
         return new Replica(context, context.getBean(LeaderLease.class), context.getBean(Events.class));
     }
 
-    ListenersStatus listeners() {
+    public ListenersStatus listeners() {
         return context.getBean(LeaderLifecycle.class).listeners();
     }
 
@@ -89,7 +91,7 @@ record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events
 
     @Configuration(proxyBeanMethods = false)
     @Import(OwnAutoConfigurations.class)
-    static class Application {}
+    public static class Application {}
 
     /** All auto-configurations of the starter, and none of Spring Boot. */
     static final class OwnAutoConfigurations implements DeferredImportSelector {
@@ -102,7 +104,7 @@ record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events
     }
 
     /** What was published, in order. */
-    static final class Events {
+    public static final class Events {
         private final List<Object> published = new CopyOnWriteArrayList<>();
 
         @EventListener
@@ -115,7 +117,7 @@ record Replica(ConfigurableApplicationContext context, LeaderLease lease, Events
             published.add(event);
         }
 
-        List<Object> published() {
+        public List<Object> published() {
             return published;
         }
     }

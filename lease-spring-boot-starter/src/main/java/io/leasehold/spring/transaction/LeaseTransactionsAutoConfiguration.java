@@ -1,7 +1,7 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.WorkNotifier;
 import io.leasehold.state.Transactions;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
@@ -18,7 +18,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Lets commits of the state be part of Spring's transactions. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(TransactionSynchronizationManager.class)
-@ConditionalOnBean(LeaderOnlyPostProcessor.class)
+@ConditionalOnBean(WorkNotifier.class)
 final class LeaseTransactionsAutoConfiguration {
 
     LeaseTransactionsAutoConfiguration() {}
@@ -41,8 +41,7 @@ final class LeaseTransactionsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    static TransactionListener leaseTransactionListener(
-            LeaderOnlyPostProcessor leaderOnly, ConfigurableListableBeanFactory beans) {
-        return new TransactionListener(leaderOnly, beans);
+    static TransactionListener leaseTransactionListener(WorkNotifier work, ConfigurableListableBeanFactory beans) {
+        return new TransactionListener(work, beans);
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
@@ -8,7 +9,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** The transactions that are bound to a thread by Spring, whatever manages them. */
 final class SpringTransactions implements Transactions {
-    private static final ThreadLocal<@Nullable TermState> AT_WORK = new ThreadLocal<>();
 
     private final Fencing fencing;
 
@@ -29,25 +29,12 @@ final class SpringTransactions implements Transactions {
                 && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     }
 
-    /** The state of the partition that this thread works on. */
-    static @Nullable TermState atWork() {
-        return AT_WORK.get();
-    }
-
     @Override
     public void fenceAll(TermState state, Runnable work) {
-        TermState before = AT_WORK.get();
-        AT_WORK.set(state);
-        try {
+        LeaderContext.runOnPartition(state, () -> {
             fence(state, fencing);
             work.run();
-        } finally {
-            if (before == null) {
-                AT_WORK.remove();
-            } else {
-                AT_WORK.set(before);
-            }
-        }
+        });
     }
 
     @Override

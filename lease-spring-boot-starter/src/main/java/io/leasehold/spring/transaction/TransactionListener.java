@@ -2,7 +2,8 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
-import io.leasehold.spring.LeaderOnlyPostProcessor;
+import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.WorkNotifier;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import java.util.ArrayList;
@@ -24,17 +25,17 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Hears of the begin and the commit of all transactions, and fences those that run in {@link
+ * Observes the start and the commit of all transactions, and fences those that run in {@link
  * io.leasehold.spring.LeaderOnly} methods, in listeners that follow a lease, in listeners of {@link
  * io.leasehold.spring.LeadershipAcquired}, or in the work on a partition. No other transaction is changed.
  */
 final class TransactionListener implements TransactionExecutionListener, BeanPostProcessor, SmartInitializingSingleton {
-    private final LeaderOnlyPostProcessor leaderOnly;
+    private final WorkNotifier work;
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<Fencing> fencing;
 
-    TransactionListener(LeaderOnlyPostProcessor leaderOnly, ConfigurableListableBeanFactory beans) {
-        this.leaderOnly = leaderOnly;
+    TransactionListener(WorkNotifier work, ConfigurableListableBeanFactory beans) {
+        this.work = work;
         this.beans = beans;
         // A post-processor must not create other beans early.
         this.fencing = SingletonSupplier.of(() -> beans.getBean(Fencing.class));
@@ -71,7 +72,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
             }
             factory = each.getParentBeanFactory();
         }
-        leaderOnly.onWork(this::fence);
+        work.onWork(this::fence);
         if (anyLazy || !managers.isEmpty()) {
             new FencingCheck(fencing.get(), beans.getBeanProvider(StateStore.class).stream()).run(managers);
         }
@@ -88,8 +89,9 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
             CurrentTransaction.beginOnce(status.getTransaction());
             synchronizes = true;
         }
-        Lease term = leaderOnly.termAtWork();
-        Transactions.TermState partition = SpringTransactions.atWork();
+        LeaderContext context = LeaderContext.current();
+        Lease term = context.term();
+        Transactions.TermState partition = context.partition();
         if (term == null && partition == null) {
             return;
         }

@@ -1,5 +1,7 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.UnsuitableListenerException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -25,19 +27,19 @@ import org.springframework.util.ClassUtils;
 
 /** A method of a bean, and what {@link LeaderOnly} requires of it. Beans of several classes can inherit the same method. */
 @SuppressWarnings("deprecation")
-record LeaderOnlyMethod(Class<?> type, Method method) {
+public record LeaderOnlyMethod(Class<?> type, Method method) {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyMethod.class);
 
-    /** Methods that are called before there is a proxy, or past it. */
+    /** Methods that are called before the proxy exists, or that bypass it. */
     private static final List<String> CALLBACKS =
             List.of("jakarta.annotation.PostConstruct", "jakarta.annotation.PreDestroy");
 
-    LeaderOnlyMethod {
+    public LeaderOnlyMethod {
         type = ClassUtils.getUserClass(type);
     }
 
     /** All methods of a class, annotated or not. */
-    static List<LeaderOnlyMethod> allOf(Class<?> type) {
+    public static List<LeaderOnlyMethod> allOf(Class<?> type) {
         return MethodIntrospector.selectMethods(type, (Method method) -> !method.isSynthetic()).stream()
                 .map(method -> new LeaderOnlyMethod(type, method))
                 .toList();
@@ -49,9 +51,8 @@ record LeaderOnlyMethod(Class<?> type, Method method) {
                 || allOf(type).stream().anyMatch(LeaderOnlyMethod::isAdvised);
     }
 
-    /** The method's annotation. That of its class counts for listeners and scheduled methods only. */
-    @Nullable
-    LeaderOnly annotation() {
+    /** The method's annotation. The annotation of its class applies to listeners and scheduled methods only. */
+    public @Nullable LeaderOnly annotation() {
         LeaderOnly own = AnnotatedElementUtils.findMergedAnnotation(method, LeaderOnly.class);
         if (own != null) {
             return own;
@@ -65,7 +66,7 @@ record LeaderOnlyMethod(Class<?> type, Method method) {
                 : null;
     }
 
-    boolean isListener() {
+    public boolean isListener() {
         return !ListenerAnnotations.on(method).isEmpty();
     }
 

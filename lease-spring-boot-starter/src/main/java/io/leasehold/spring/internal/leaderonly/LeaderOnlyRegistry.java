@@ -1,5 +1,8 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.AsyncListeners;
 import io.leasehold.spring.internal.HandlerSources;
 import io.leasehold.spring.internal.HandlerSources.Handler;
@@ -17,26 +20,30 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.env.Environment;
 
-/**
- * The {@link LeaderOnly} methods of an application context, and the containers that deliver messages to them. Safe for use by
- * several threads.
- */
+/** The {@link LeaderOnly} methods of an application context, and the containers that deliver messages to them. Thread-safe. */
 @SuppressWarnings("deprecation")
-final class LeaderOnlyRegistry {
+public final class LeaderOnlyRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyRegistry.class);
 
     private record AnnotatedBean(String name, Class<?> type) {}
 
     /** A container's name, and the lease that an annotation names for it. */
-    record Follower(String container, String lease) {}
+    private record Follower(String container, String lease) {}
 
     private final ConfigurableListableBeanFactory beans;
+    private final LeaseResolver leases;
     private final EmbeddedValueResolver values;
     private final boolean interceptsMethods;
+
+    /** Whether the leases belong to a parent context, which controls only its own containers. */
     private final boolean inChild;
+
     private final Map<Class<?>, Boolean> isAnnotated = new ConcurrentHashMap<>();
     private final Set<AnnotatedBean> annotatedBeans = ConcurrentHashMap.newKeySet();
     private final Map<LeaderOnlyMethod, String> methods = new ConcurrentHashMap<>();
@@ -45,33 +52,61 @@ final class LeaderOnlyRegistry {
     private final Set<LeaderOnlyMethod> scheduledEverywhere = ConcurrentHashMap.newKeySet();
     private volatile boolean started;
 
-    LeaderOnlyRegistry(ConfigurableListableBeanFactory beans, boolean interceptsMethods) {
+    public LeaderOnlyRegistry(ConfigurableListableBeanFactory beans, LeaseResolver leases) {
         this.beans = beans;
+        this.leases = leases;
         this.values = new EmbeddedValueResolver(beans);
-        this.interceptsMethods = interceptsMethods;
+        String environment = ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME;
+        this.interceptsMethods = !beans.containsBean(environment)
+                || Binder.get(beans.getBean(environment, Environment.class))
+                        .bind("lease.leader-only.enabled", Boolean.class)
+                        .orElse(true);
         this.inChild = ContextHierarchy.inheritsLeases(beans);
     }
 
-    /** Whether the leases belong to a parent context, which controls only its own containers. */
-    boolean isInChild() {
-        return inChild;
+    public boolean interceptsMethods() {
+        return interceptsMethods;
     }
 
-    Stream<Object> annotatedSingletons() {
+    public Stream<Object> annotatedSingletons() {
         return annotatedBeans.stream().flatMap(bean -> Stream.ofNullable(beans.getSingleton(bean.name())));
     }
 
-    /** The advised methods, with the lease that each names. */
-    Map<LeaderOnlyMethod, String> methods() {
-        return methods;
+    /** The names of the containers that follow a lease because of an annotation. */
+    public List<String> listenersOf(Admission lease) {
+        return followers.stream()
+                .filter(follower -> lease.equals(leaseOf(follower)))
+                .map(Follower::container)
+                .toList();
     }
 
-    Set<Follower> followers() {
-        return followers;
+    /** The names of the advised methods that follow a lease. */
+    public List<String> methodsOf(Admission lease) {
+        return methods.keySet().stream()
+                .filter(method -> lease.equals(leases.resolve(method)))
+                .map(LeaderOnlyMethod::shortName)
+                .toList();
     }
 
-    Set<LeaderOnlyMethod> scheduledEverywhere() {
-        return scheduledEverywhere;
+    /** The names of the scheduled methods without {@link LeaderOnly}. */
+    public List<String> scheduledEverywhere() {
+        return scheduledEverywhere.stream().map(LeaderOnlyMethod::shortName).toList();
+    }
+
+    private Admission leaseOf(Follower follower) {
+        return leases.resolve("the listener '" + follower.container() + "'", follower.lease());
+    }
+
+    /** Checks that every named lease exists. To be called once all singletons exist. */
+    public void validate() {
+        methods.keySet().forEach(leases::resolve);
+        followers.forEach(this::leaseOf);
+        if (inChild) {
+            findSources(true);
+        }
+        if (interceptsMethods) {
+            warnOfUnprocessedBeans();
+        }
     }
 
     /** Whether a container delivers messages to the method, so that a call must not be skipped. */
@@ -80,7 +115,7 @@ final class LeaderOnlyRegistry {
     }
 
     /** Registers a bean that is being created, and returns whether it is annotated. */
-    boolean add(String name, Class<?> type) {
+    public boolean add(String name, Class<?> type) {
         if (!AnnotationUtils.isCandidateClass(type, LeaderOnly.class)) {
             return false;
         }
@@ -107,13 +142,13 @@ final class LeaderOnlyRegistry {
     }
 
     /** Finds annotated singletons that bypassed the post-processor. They aren't refused, because mocks in tests do that too. */
-    void warnOfUnprocessedBeans() {
+    private void warnOfUnprocessedBeans() {
         Set<String> processed = annotatedBeans.stream().map(AnnotatedBean::name).collect(Collectors.toSet());
         for (String name : beans.getSingletonNames()) {
             Object bean = beans.getSingleton(name);
             if (bean != null
                     && !processed.contains(name)
-                    && !LeaderOnlyPostProcessor.isGuarded(bean)
+                    && !LeaderOnlyAdvice.isGuarded(bean)
                     && needsPostProcessing(AopUtils.getTargetClass(bean))) {
                 LOG.warn(
                         "@LeaderOnly has no effect on the bean '{}', so its methods run on every instance. Spring can't"
@@ -138,7 +173,7 @@ final class LeaderOnlyRegistry {
      *
      * @param complete whether all containers exist, so that an annotation without effect is an error
      */
-    void findSources(boolean complete) {
+    public void findSources(boolean complete) {
         if (started) {
             return;
         }

@@ -1,8 +1,15 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.NamedListeners;
 import io.leasehold.spring.internal.TestSlice;
+import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +20,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,62 +38,61 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 
 /**
- * Finds what follows each lease: the listener containers that {@code lease.listeners} names and those of {@link LeaderOnly}
- * listener methods. It runs in the first phase, to hold them back before the context can start them, and says in the log what
- * runs on the leader only. Safe for use by several threads.
+ * Finds the containers of each lease: those that {@code lease.listeners} names, and those of {@link LeaderOnly} listeners. It runs
+ * in the first phase, to hold them back before the context can start them. Thread-safe.
  *
- * <p>While it runs, it looks for containers that were registered since about once a second, and keeps the process alive: in
- * an application whose containers are all held back, nothing else would.
+ * <p>While it runs, it polls for new containers about once a second. Its threads also keep the process alive, because an
+ * application whose containers are all held back may have no other thread that does.
  */
 @SuppressWarnings("deprecation")
-final class LeaseFollowers
+public final class ContainerRegistry
         implements SmartLifecycle,
                 SmartInitializingSingleton,
                 ApplicationListener<ApplicationContextEvent>,
                 Ordered,
                 NamedListeners {
-    /** Among listeners of the context's events: before scheduled methods, which begin with the same one. */
-    static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
+    /** Runs before scheduled methods, which start on the same context event. */
+    public static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 
-    private static final Logger LOG = LoggerFactory.getLogger(LeaseFollowers.class);
-    private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
+    private static final Logger LOG = LoggerFactory.getLogger(ContainerRegistry.class);
+    private static final Duration MAX_POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final ApplicationContext context;
-    private final LeaderOnlyPostProcessor leaderOnly;
-    private final ObjectProvider<LeaderLifecycle> lifecycles;
+    private final LeaderOnlyRegistry leaderOnly;
+    private final Supplier<List<ManagedLease>> leases;
     private final ObjectProvider<ListenerSource> sources;
+    private final Function<ListenerContainer, ContainerAdapter> adapters;
     private @Nullable List<ListenerSource> known;
     private @Nullable ThreadPoolTaskScheduler scheduler;
     private boolean failing;
     private Duration electionTimeout = Duration.ofSeconds(3);
 
-    /**
-     * @param lifecycles the leases; not asked for before all singletons exist
-     * @param sources the listener containers; likewise
-     */
-    LeaseFollowers(
+    /** Resolves the leases and the sources only when all singletons exist. */
+    public ContainerRegistry(
             ApplicationContext context,
-            LeaderOnlyPostProcessor leaderOnly,
-            ObjectProvider<LeaderLifecycle> lifecycles,
-            ObjectProvider<ListenerSource> sources) {
+            LeaderOnlyRegistry leaderOnly,
+            Supplier<List<ManagedLease>> leases,
+            ObjectProvider<ListenerSource> sources,
+            Function<ListenerContainer, ContainerAdapter> adapters) {
         this.context = context;
         this.leaderOnly = leaderOnly;
-        this.lifecycles = lifecycles;
+        this.leases = leases;
         this.sources = sources;
+        this.adapters = adapters;
     }
 
     /** Sets how long the start of the context waits for the election. */
-    void setElectionTimeout(Duration timeout) {
+    public void setElectionTimeout(Duration timeout) {
         electionTimeout = timeout;
     }
 
-    /** Holds back what exists already: some of it may start in the first phase too. */
+    /** Holds back the containers that already exist, because some of them start in the first phase too. */
     @Override
     public void afterSingletonsInstantiated() {
         ContextHierarchy.checkAncestors(context);
         leaderOnly.findSources(false);
         find(false);
-        leases().forEach(lease -> lease.followers().holdBack());
+        leases.get().forEach(lease -> lease.group().holdBack());
     }
 
     @Override
@@ -92,7 +100,7 @@ final class LeaseFollowers
         return ORDER;
     }
 
-    /** The context waits for what is done here. */
+    /** The context has to wait for this listener. */
     @Override
     public boolean supportsAsyncExecution() {
         return false;
@@ -107,35 +115,34 @@ final class LeaseFollowers
             return;
         }
         if (event instanceof ContextClosedEvent) {
-            end();
-        } else if (LeaderLifecycle.isStart(event)) {
+            closeLeases();
+        } else if (ManagedLease.isStart(event)) {
             awaitElection();
         }
     }
 
     /**
-     * Begins to close all leases when the context begins to close, and returns when the listener containers have begun to
-     * stop. The context stops them next, and only who stops a container is told when its work has ended.
+     * Begins to close all leases, and waits until their containers have begun to stop. The context would stop the containers next,
+     * and a container reports the end of its work only to the caller that stopped it.
      */
-    private void end() {
-        List<LeaderLifecycle> leases = leases();
-        for (LeaderLifecycle lease : leases) {
-            Future<Void> unused = lease.end();
+    private void closeLeases() {
+        List<ManagedLease> leases = this.leases.get();
+        for (ManagedLease lease : leases) {
+            Future<Void> unused = lease.closeAsync();
         }
-        leases.forEach(LeaderLifecycle::awaitStops);
+        leases.forEach(ManagedLease::awaitStopping);
     }
 
     /**
-     * If this instance can lead at once, it does so before the application's first work. What is done once, and only on the
-     * leader, would otherwise be skipped on every instance.
+     * Lets an instance that can lead at once do so before the application's first work. Otherwise every instance would skip
+     * one-time work that needs the lease.
      */
     private void awaitElection() {
         Map<String, BooleanSupplier> undecided = new TreeMap<>();
-        leases().forEach(lease -> undecided.put(lease.name(), lease::isUndecided));
+        leases.get().forEach(lease -> undecided.put(lease.name(), lease::isUndecided));
         context.getBeanProvider(Partitions.class)
                 .forEach(partitions -> undecided.put(partitions.name(), () -> isUndecided(partitions.status())));
-        ListenerContainer.waitWhile(
-                () -> undecided.values().stream().anyMatch(BooleanSupplier::getAsBoolean), electionTimeout);
+        Waits.pollWhile(() -> undecided.values().stream().anyMatch(BooleanSupplier::getAsBoolean), electionTimeout);
         undecided.values().removeIf(election -> !election.getAsBoolean());
         for (String name : undecided.keySet()) {
             LOG.warn(
@@ -162,23 +169,23 @@ final class LeaseFollowers
     /**
      * Holds the containers back.
      *
-     * @throws LeaseConfigurationException when a name matches nothing, or a bean would start by itself
+     * @throws LeaseConfigurationException if a name matches nothing, or a bean would start by itself
      */
     @Override
     public synchronized void start() {
         leaderOnly.findSources(true);
         boolean isSlice = context.getBeanNamesForType(TestSlice.class, false, false).length > 0;
         Set<String> everywhere = find(!isSlice);
-        List<LeaderLifecycle> leases = leases();
-        leases.forEach(lease -> lease.followers().holdBack());
-        leases.forEach(LeaseFollowers::requireHeldBack);
+        List<ManagedLease> leases = this.leases.get();
+        leases.forEach(lease -> lease.group().holdBack());
+        leases.forEach(ContainerRegistry::requireHeldBack);
         if (scheduler == null) {
-            tell(leases, everywhere);
-            scheduler = watch(leases);
+            logSummary(leases, everywhere);
+            scheduler = startPolling(leases);
         }
     }
 
-    /** Looks at nothing any more. The containers have been stopped by {@link LeaderLifecycle}. */
+    /** Stops polling. {@link ManagedLease} has already stopped the containers. */
     @Override
     public synchronized void stop() {
         if (scheduler != null) {
@@ -192,23 +199,23 @@ final class LeaseFollowers
         return scheduler != null;
     }
 
-    private ThreadPoolTaskScheduler watch(List<LeaderLifecycle> leases) {
+    private ThreadPoolTaskScheduler startPolling(List<ManagedLease> leases) {
         ThreadPoolTaskScheduler threads = new ThreadPoolTaskScheduler();
         threads.setThreadNamePrefix("lease-watch-");
         threads.setPoolSize(2);
         threads.initialize();
-        Duration tick = leases.stream()
+        Duration interval = leases.stream()
                 .map(lease -> lease.lease().settings().renewInterval())
-                .filter(renew -> renew.compareTo(LONGEST_TICK) < 0)
+                .filter(renew -> renew.compareTo(MAX_POLL_INTERVAL) < 0)
                 .min(Duration::compareTo)
-                .orElse(LONGEST_TICK);
+                .orElse(MAX_POLL_INTERVAL);
         List<Future<?>> unused = List.of(
-                threads.scheduleWithFixedDelay(() -> leases.forEach(LeaderLifecycle::watch), tick),
-                threads.scheduleWithFixedDelay(() -> look(leases), tick));
+                threads.scheduleWithFixedDelay(() -> leases.forEach(ManagedLease::poll), interval),
+                threads.scheduleWithFixedDelay(() -> poll(leases), interval));
         return threads;
     }
 
-    private void look(List<LeaderLifecycle> leases) {
+    private void poll(List<ManagedLease> leases) {
         try {
             find(false);
             failing = false;
@@ -218,28 +225,24 @@ final class LeaseFollowers
             }
             failing = true;
         }
-        leases.forEach(lease -> lease.followers().holdBackSoon());
-    }
-
-    private List<LeaderLifecycle> leases() {
-        return lifecycles.stream().toList();
+        leases.forEach(lease -> lease.group().reconcile());
     }
 
     /**
-     * Adds to each lease what follows it and is new.
+     * Adds new containers to the groups of their leases.
      *
-     * @param complete whether everything that is named has to exist
+     * @param complete whether every named container has to exist
      * @return the names of the containers that follow no lease
      */
     private synchronized Set<String> find(boolean complete) {
         if (known == null) {
             known = sources.orderedStream().toList();
         }
-        ContainerAssignment assignment = new ContainerAssignment(context, known);
-        List<LeaderLifecycle> leases = leases();
-        for (LeaderLifecycle lease : leases) {
-            assignment.assign(lease, lease.named());
-            assignment.assign(lease, leaderOnly.listenersOf(lease));
+        ContainerAssignment assignment = new ContainerAssignment(context, known, adapters);
+        List<ManagedLease> leases = this.leases.get();
+        for (ManagedLease lease : leases) {
+            assignment.assign(lease, lease.listenerNames());
+            assignment.assign(lease, leaderOnly.listenersOf(lease.group().admission()));
         }
         leases.forEach(assignment::assignAvailable);
         assignment.apply(complete);
@@ -247,15 +250,15 @@ final class LeaseFollowers
     }
 
     @Override
-    public List<String> namedFor(String lease) {
-        return leases().stream()
-                .filter(lifecycle -> lease.isEmpty() || lifecycle.name().equals(lease))
-                .flatMap(lifecycle -> lifecycle.named().stream())
+    public List<String> namedFor(String name) {
+        return leases.get().stream()
+                .filter(lease -> name.isEmpty() || lease.name().equals(name))
+                .flatMap(lease -> lease.listenerNames().stream())
                 .toList();
     }
 
-    private static void requireHeldBack(LeaderLifecycle lifecycle) {
-        for (FollowedContainer container : lifecycle.followers().containers()) {
+    private static void requireHeldBack(ManagedLease lease) {
+        for (ManagedContainer container : lease.group().containers()) {
             if (container.startsByItself()) {
                 throw new UnsuitableListenerException(
                         "'" + container.name() + "' is to follow the lease, but starts by itself.",
@@ -264,17 +267,17 @@ final class LeaseFollowers
         }
     }
 
-    private void tell(List<LeaderLifecycle> leases, Set<String> everywhere) {
+    private void logSummary(List<ManagedLease> leases, Set<String> everywhere) {
         Set<String> others = new TreeSet<>(everywhere);
         if (context.getBeanNamesForType(ScheduledTaskHolder.class, false, false).length > 0) {
             others.addAll(leaderOnly.scheduledEverywhere());
         }
         List<String> leaderOnlyWork = new ArrayList<>();
-        for (LeaderLifecycle lifecycle : leases) {
-            Set<String> work = new TreeSet<>(leaderOnly.methodsOf(lifecycle));
-            lifecycle.followers().containers().forEach(container -> work.add(container.name()));
+        for (ManagedLease lease : leases) {
+            Set<String> work = new TreeSet<>(leaderOnly.methodsOf(lease.group().admission()));
+            lease.group().containers().forEach(container -> work.add(container.name()));
             if (!work.isEmpty()) {
-                leaderOnlyWork.add("the leader of " + lifecycle.name() + " runs " + work);
+                leaderOnlyWork.add("the leader of " + lease.name() + " runs " + work);
             }
         }
         if (leases.isEmpty()) {

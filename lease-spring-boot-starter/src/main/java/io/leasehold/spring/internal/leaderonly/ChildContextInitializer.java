@@ -1,5 +1,7 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderOnlyPostProcessor;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;

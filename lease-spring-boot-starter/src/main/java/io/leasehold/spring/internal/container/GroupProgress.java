@@ -1,4 +1,4 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
 import io.leasehold.spring.ListenersStatus.Stage;
@@ -6,15 +6,15 @@ import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** How far the containers that follow one lease are, all together. Safe for use by several threads. */
-final class ListenersProgress {
+/** The stage of a {@link ContainerGroup}, and its start failures. Thread-safe. */
+final class GroupProgress {
     private final Duration drainTimeout;
     private final LongAdder startFailures = new LongAdder();
     private volatile Stage stage = Stage.HELD_BACK;
     private volatile long sinceNs = System.nanoTime();
     private volatile @Nullable String startFailure;
 
-    ListenersProgress(Duration drainTimeout) {
+    GroupProgress(Duration drainTimeout) {
         this.drainTimeout = drainTimeout;
     }
 
@@ -23,13 +23,12 @@ final class ListenersProgress {
         sinceNs = System.nanoTime();
     }
 
-    /** Enters a stage at which no start has failed, or none matters any more. */
-    void enterWell(Stage next) {
+    void enterAndClearFailure(Stage next) {
         startFailure = null;
         enter(next);
     }
 
-    /** All containers that had failed in this term work again. */
+    /** Called when all containers that failed in this term run again. */
     synchronized void recovered() {
         if (stage == Stage.STARTED) {
             startFailure = null;
@@ -41,7 +40,7 @@ final class ListenersProgress {
         startFailure = failure;
     }
 
-    /** Whether the drain timeout passes with this call; once for each stop. */
+    /** Returns true once for each stop that exceeds the drain timeout. */
     synchronized boolean becomesOverdue(Lease ended) {
         boolean passed = drainTimeout.isZero() ? !ended.isHeld() : System.nanoTime() - sinceNs > drainTimeout.toNanos();
         if (stage != Stage.STOPPING || !passed) {
@@ -59,7 +58,7 @@ final class ListenersProgress {
         return Duration.ofNanos(System.nanoTime() - sinceNs);
     }
 
-    /** Why the last attempt to start failed; null where none has in this term. */
+    /** Why the last start failed; null if none has failed in this term. */
     @Nullable
     String startFailure() {
         return startFailure;

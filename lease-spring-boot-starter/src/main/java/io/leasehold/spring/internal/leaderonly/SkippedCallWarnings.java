@@ -1,5 +1,7 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.Admission;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,8 +27,8 @@ final class SkippedCallWarnings {
     private final Set<LeaderOnlyMethod> warnedOfStart = ConcurrentHashMap.newKeySet();
     private final Set<LeaderOnlyMethod> warnedOfListener = ConcurrentHashMap.newKeySet();
 
-    void skipped(LeaderOnlyMethod method, LeaderLifecycle lease) {
-        if (!lease.hasRefreshed() && warnedOfStart.add(method)) {
+    void skipped(LeaderOnlyMethod method, Admission admission) {
+        if (!admission.hasApplicationStarted() && warnedOfStart.add(method)) {
             LOG.warn(
                     "The @LeaderOnly method {} was skipped, because the application hasn't joined the election yet. A call"
                             + " during the creation or the start of a bean is skipped on every instance. Call it from an"

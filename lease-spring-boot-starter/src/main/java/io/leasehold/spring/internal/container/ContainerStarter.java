@@ -1,7 +1,9 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.InFlight;
+import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -16,30 +18,31 @@ import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
- * Starts the containers for one term, all at once. One that fails is stopped and tried again after a pause, which begins at
- * the retry delay and doubles up to the ttl. Used by one thread.
+ * Starts the containers for one term, in parallel. A container that fails is stopped and retried. The back-off begins at the
+ * retry delay and doubles up to the ttl. Used by one thread.
  */
-final class ListenersStart {
-    private static final Logger LOG = LoggerFactory.getLogger(ListenersStart.class);
+final class ContainerStarter {
+    private static final Logger LOG = LoggerFactory.getLogger(ContainerStarter.class);
 
     private final Lease term;
     private final BooleanSupplier wanted;
     private final int attempts;
-    private final Duration longest;
+    private final Duration timeout;
     private final BackOffExecution pauses;
     private final Consumer<String> onFailure;
+    private final InFlight starting = new InFlight();
 
     /**
-     * @param wanted whether a container whose turn has come is still to be started
-     * @param attempts after how many failures of one container the term is given up
-     * @param onFailure told of each failed attempt
+     * @param wanted whether a queued start should still run
+     * @param attempts how often a container may fail before the leader steps down
+     * @param onFailure called for each failed attempt
      */
-    ListenersStart(
+    ContainerStarter(
             Lease term, LeaseSettings settings, BooleanSupplier wanted, int attempts, Consumer<String> onFailure) {
         this.term = term;
         this.wanted = wanted;
         this.attempts = attempts;
-        this.longest = settings.ttl();
+        this.timeout = settings.ttl();
         this.onFailure = onFailure;
         this.pauses = backOff(settings);
     }
@@ -52,39 +55,45 @@ final class ListenersStart {
     }
 
     /**
-     * Returns when all have started, or as soon as the surrender has begun: it waits for this thread.
+     * Waits until all containers have started. Returns early if the leader steps down, because the step-down waits for this thread.
      *
-     * @return false where the surrender began first
-     * @throws IllegalStateException when one failed in every attempt, or did not return within a ttl
+     * @return false if the leader began to step down first
+     * @throws IllegalStateException if a container failed in every attempt, or its start did not return within a ttl
      */
-    boolean start(Collection<FollowedContainer> containers) {
-        Map<FollowedContainer, CompletableFuture<Void>> starts = begin(containers);
+    boolean start(Collection<ManagedContainer> containers) {
+        Map<ManagedContainer, CompletableFuture<Void>> starts = begin(containers);
         for (int attempt = 1; ; attempt++) {
-            Collection<CompletableFuture<Void>> returns = starts.values();
-            if (surrendersWhile(() -> !returns.stream().allMatch(CompletableFuture::isDone), longest)) {
+            Waits.awaitNone(starting, () -> !term.isSurrendering(), timeout);
+            if (term.isSurrendering()) {
                 return false;
             }
             requireReturned(starts);
-            returns.removeIf(start -> !start.isCompletedExceptionally());
+            starts.values().removeIf(start -> !start.isCompletedExceptionally());
             if (starts.isEmpty()) {
                 return true;
             }
             failed(starts, attempt);
-            starts.keySet().forEach(FollowedContainer::stop);
-            if (surrendersWhile(() -> true, Duration.ofMillis(pauses.nextBackOff()))) {
+            starts.keySet().forEach(ManagedContainer::stop);
+            Waits.pollWhile(() -> !term.isSurrendering(), Duration.ofMillis(pauses.nextBackOff()));
+            if (term.isSurrendering()) {
                 return false;
             }
             starts = begin(starts.keySet());
         }
     }
 
-    private Map<FollowedContainer, CompletableFuture<Void>> begin(Collection<FollowedContainer> containers) {
-        Map<FollowedContainer, CompletableFuture<Void>> starts = new LinkedHashMap<>();
-        containers.forEach(container -> starts.put(container, container.start(wanted)));
+    private Map<ManagedContainer, CompletableFuture<Void>> begin(Collection<ManagedContainer> containers) {
+        Map<ManagedContainer, CompletableFuture<Void>> starts = new LinkedHashMap<>();
+        for (ManagedContainer container : containers) {
+            CompletableFuture<Void> start = container.start(wanted);
+            starts.put(container, start);
+            starting.begin();
+            CompletableFuture<Void> unused = start.whenComplete((done, failure) -> starting.end());
+        }
         return starts;
     }
 
-    private void failed(Map<FollowedContainer, CompletableFuture<Void>> starts, int attempt) {
+    private void failed(Map<ManagedContainer, CompletableFuture<Void>> starts, int attempt) {
         Throwable cause = causeOf(starts.values().iterator().next());
         String failure = "Listeners could not be started: " + names(starts.keySet()) + ", attempt " + attempt + " of "
                 + attempts;
@@ -99,8 +108,8 @@ final class ListenersStart {
         }
     }
 
-    private void requireReturned(Map<FollowedContainer, CompletableFuture<Void>> starts) {
-        List<FollowedContainer> hanging = starts.entrySet().stream()
+    private void requireReturned(Map<ManagedContainer, CompletableFuture<Void>> starts) {
+        List<ManagedContainer> hanging = starts.entrySet().stream()
                 .filter(start -> !start.getValue().isDone())
                 .map(Map.Entry::getKey)
                 .toList();
@@ -111,19 +120,13 @@ final class ListenersStart {
         }
     }
 
-    /** Waits while the condition is true and the limit has not passed; whether the surrender began before that. */
-    private boolean surrendersWhile(BooleanSupplier condition, Duration limit) {
-        ListenerContainer.waitWhile(() -> condition.getAsBoolean() && !term.isSurrendering(), limit);
-        return term.isSurrendering();
-    }
-
     static Throwable causeOf(CompletableFuture<Void> failed) {
         Throwable failure = failed.handle((done, thrown) -> thrown).join();
         Throwable cause = failure.getCause();
         return cause == null ? failure : cause;
     }
 
-    private static List<String> names(Collection<FollowedContainer> containers) {
-        return containers.stream().map(FollowedContainer::name).sorted().toList();
+    private static List<String> names(Collection<ManagedContainer> containers) {
+        return containers.stream().map(ManagedContainer::name).sorted().toList();
     }
 }

@@ -1,7 +1,8 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.spring.ListenerStopPolicy;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -22,7 +23,7 @@ final class ContainerSupervisor {
 
     private enum State {
         RUNNING,
-        /** Seen stopped once. The next poll tells a lasting stop from a restart, or from a failure that is reported late. */
+        /** Seen stopped once. The next poll shows whether it was a lasting stop, a restart, or a failure that is reported late. */
         STOP_SEEN,
         STOPPED,
         BACKING_OFF,
@@ -33,16 +34,16 @@ final class ContainerSupervisor {
     private final LeaseSettings settings;
     private final int attempts;
     private final ListenerStopPolicy onStop;
-    private final ListenersProgress progress;
+    private final GroupProgress progress;
     private final Runnable stepDown;
-    private final Map<FollowedContainer, Supervised> supervised = new HashMap<>();
+    private final Map<ManagedContainer, Supervised> supervised = new HashMap<>();
 
     ContainerSupervisor(
             Lease term,
             LeaseSettings settings,
             int attempts,
             ListenerStopPolicy onStop,
-            ListenersProgress progress,
+            GroupProgress progress,
             Runnable stepDown) {
         this.term = term;
         this.settings = settings;
@@ -52,14 +53,14 @@ final class ContainerSupervisor {
         this.stepDown = stepDown;
     }
 
-    /** Notes the containers that were started for the term. A container that is registered later counts once it runs. */
-    void expectRunning(Collection<FollowedContainer> containers) {
+    /** Records the containers that were started for the term. A container that is registered later counts once it runs. */
+    void expectRunning(Collection<ManagedContainer> containers) {
         containers.forEach(container -> supervised.put(container, new Supervised(container, State.RUNNING)));
     }
 
-    void poll(Collection<FollowedContainer> containers, long nowNs) {
+    void poll(Collection<ManagedContainer> containers, long nowNs) {
         supervised.keySet().retainAll(Set.copyOf(containers));
-        for (FollowedContainer container : containers) {
+        for (ManagedContainer container : containers) {
             if (term.isSurrendering()) {
                 return;
             }
@@ -73,15 +74,15 @@ final class ContainerSupervisor {
     }
 
     private final class Supervised {
-        private final FollowedContainer container;
+        private final ManagedContainer container;
         private State state;
         private long sinceNs;
         private int failures;
-        private BackOffExecution backOff = ListenersStart.backOff(settings);
+        private BackOffExecution backOff = ContainerStarter.backOff(settings);
         private long pauseNs;
         private CompletableFuture<Void> restart = CompletableFuture.completedFuture(null);
 
-        Supervised(FollowedContainer container, State state) {
+        Supervised(ManagedContainer container, State state) {
             this.container = container;
             this.state = state;
         }
@@ -101,7 +102,7 @@ final class ContainerSupervisor {
                     giveUp("Listener " + container.name() + " did not restart within a ttl");
                 }
             } else if (state == State.RESTARTING && restart.isCompletedExceptionally()) {
-                failed(ListenersStart.causeOf(restart).toString(), nowNs);
+                failed(ContainerStarter.causeOf(restart).toString(), nowNs);
             } else {
                 check(nowNs);
             }
@@ -129,7 +130,7 @@ final class ContainerSupervisor {
                 enter(State.RUNNING, nowNs);
             } else if (failures > 0 && hasLastedATtl(nowNs)) {
                 failures = 0;
-                backOff = ListenersStart.backOff(settings);
+                backOff = ContainerStarter.backOff(settings);
             }
         }
 

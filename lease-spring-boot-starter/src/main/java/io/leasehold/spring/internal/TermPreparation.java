@@ -1,6 +1,9 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
+import io.leasehold.internal.InFlight;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeadershipAcquired;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -9,37 +12,30 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delays {@link LeaderOnly} calls while the listeners of {@link LeadershipAcquired} run. Skipping them would lose work that is
- * done only once. The wait is limited, because a listener may itself wait for the calling thread. Safe for use by several
- * threads.
+ * done only once. The wait is limited, because a listener may itself wait for the calling thread. Thread-safe.
  */
-final class TermPreparation {
+public final class TermPreparation {
     private static final Logger LOG = LoggerFactory.getLogger(TermPreparation.class);
 
-    private static final ThreadLocal<@Nullable Lease> PREPARING = new ThreadLocal<>();
-
-    private record Pending(Lease term, long begunNs, AtomicBoolean warned) {}
+    private record Pending(Lease term, long begunNs, InFlight listeners, AtomicBoolean warned) {}
 
     private volatile @Nullable Pending pending;
     private volatile Duration timeout = Duration.ofSeconds(10);
 
     /** Sets how long calls wait, counted from the start of the term. */
-    void setTimeout(Duration timeout) {
+    public void setTimeout(Duration timeout) {
         this.timeout = timeout;
     }
 
-    /** The term whose listeners this thread is calling; null for none. */
-    static @Nullable Lease current() {
-        return PREPARING.get();
-    }
-
-    void run(Lease term, Runnable listeners) {
-        pending = new Pending(term, System.nanoTime(), new AtomicBoolean());
-        PREPARING.set(term);
+    public void run(Lease term, Runnable listeners) {
+        Pending current = new Pending(term, System.nanoTime(), new InFlight(), new AtomicBoolean());
+        current.listeners.begin();
+        pending = current;
         try {
-            listeners.run();
+            LeaderContext.runPreparation(term, listeners);
         } finally {
-            PREPARING.remove();
             pending = null;
+            current.listeners.end();
         }
     }
 
@@ -49,12 +45,14 @@ final class TermPreparation {
         if (current == null) {
             return true;
         }
-        if (PREPARING.get() != null) {
+        Lease own = LeaderContext.current().preparedTerm();
+        if (own != null) {
             // The listeners of two leases must not wait for each other.
-            return current.term.equals(PREPARING.get());
+            return current.term.equals(own);
         }
-        ListenerContainer.waitWhile(
-                () -> current.equals(pending) && !current.term.isSurrendering(),
+        Waits.awaitNone(
+                current.listeners,
+                () -> !current.term.isSurrendering(),
                 timeout.minusNanos(System.nanoTime() - current.begunNs));
         boolean prepared = !current.equals(pending);
         if (!prepared && !current.term.isSurrendering() && !current.warned.getAndSet(true)) {

@@ -1,5 +1,6 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.Waits;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -10,19 +11,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts and stops one container, one after the other and never on the caller's thread: a start waits until the stop before
- * it has ended. Safe for use by several threads.
+ * Queues the starts and stops of one container, and runs them on a worker thread. A start waits until the previous stop has
+ * finished. Thread-safe.
  */
-final class FollowedContainer {
-    private static final Logger LOG = LoggerFactory.getLogger(FollowedContainer.class);
+final class ManagedContainer {
+    private static final Logger LOG = LoggerFactory.getLogger(ManagedContainer.class);
 
-    private final ListenerContainer container;
+    private final ContainerAdapter container;
     private final Executor workers;
     private volatile CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
-    private CompletableFuture<Void> stopUnderWay = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> currentStop = CompletableFuture.completedFuture(null);
     private boolean stopping;
 
-    FollowedContainer(ListenerContainer container, Executor workers) {
+    ManagedContainer(ContainerAdapter container, Executor workers) {
         this.container = container;
         this.workers = workers;
     }
@@ -31,15 +32,12 @@ final class FollowedContainer {
         return container.name();
     }
 
-    boolean isSameAs(ListenerContainer other) {
-        return container.isSameAs(other);
+    boolean isSameAs(ContainerAdapter other) {
+        return container.lifecycle() == other.lifecycle();
     }
 
     void holdBack() {
-        // Several threads look, each for a reason of its own.
-        synchronized (container) {
-            container.holdBack();
-        }
+        container.holdBack();
     }
 
     boolean startsByItself() {
@@ -59,7 +57,7 @@ final class FollowedContainer {
         return container.inFlight();
     }
 
-    /** Starts it when its turn comes, if that is still wanted then. */
+    /** Queues a start. The start is skipped if it is no longer wanted when its turn comes. */
     synchronized CompletableFuture<Void> start(BooleanSupplier wanted) {
         stopping = false;
         last = then(() -> {
@@ -71,46 +69,46 @@ final class FollowedContainer {
         return last;
     }
 
-    /** Stops it when its turn comes; joins a stop that is under way. */
+    /** Queues a stop, unless one is in progress. */
     synchronized void stop() {
         if (stopping && !last.isDone()) {
-            if (stopUnderWay.isDone() || !container.isRunning()) {
+            if (currentStop.isDone() || !container.isRunning()) {
                 return;
             }
-            // Somebody else has started it since, and the callback of that stop may never come.
-            stopUnderWay.complete(null);
+            // Other code has restarted the container, so the callback of the previous stop may never come.
+            currentStop.complete(null);
         }
         stopping = true;
         last = then(this::stopNow);
     }
 
-    /** Returns when it has stopped and nothing is at work in it. */
+    /** Waits until the container has stopped and handles no message. */
     void awaitQuiet() {
         last.handle((done, failure) -> null).join();
         container.awaitQuiet();
-        // Somebody else may have started it meanwhile. It is stopped again, but who waits for that is not told.
-        ListenerContainer.waitWhile(() -> !isQuiet());
+        // Other code may have restarted the container. It is stopped again, but that stop doesn't notify this thread.
+        Waits.pollWhile(() -> !isQuiet(), Waits.NO_TIMEOUT);
     }
 
-    /** Whether nothing is to come, to run or at work in it. */
+    /** Whether the container has stopped, handles no message, and has no queued start or stop. */
     synchronized boolean isQuiet() {
         return last.isDone() && !container.isRunning() && container.inFlight() == 0;
     }
 
-    /** Whether it is known not to be quiet yet. Does not ask the container, which might not answer. */
+    /** Whether a stop or a message is unfinished. Doesn't call the container, which might block. */
     boolean isStopping() {
-        return !last.isDone() || container.isHandling();
+        return !last.isDone() || container.gate().messages().count() > 0;
     }
 
     private CompletableFuture<Void> stopNow() {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
-        // Not every container calls back when it had stopped already.
+        // Not every container calls back if it has already stopped.
         if (!container.isRunning()) {
             stopped.complete(null);
             return stopped;
         }
         synchronized (this) {
-            stopUnderWay = stopped;
+            currentStop = stopped;
         }
         try {
             container.stop(() -> stopped.complete(null));

@@ -1,5 +1,7 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +22,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** Finds the work in parent and child contexts that is meant for the leader, and that no lease controls. */
-final class ContextHierarchy {
+public final class ContextHierarchy {
     private static final Logger LOG = LoggerFactory.getLogger(ContextHierarchy.class);
     private static final String TRANSACTION_LISTENER = "leaseTransactionListener";
 
@@ -35,7 +37,7 @@ final class ContextHierarchy {
     }
 
     /** Lets the parent fence the transactions of a child's transaction managers. */
-    static void inheritFencing(ConfigurableListableBeanFactory child) {
+    public static void inheritFencing(ConfigurableListableBeanFactory child) {
         BeanFactory parent = child.getParentBeanFactory();
         if (parent != null && parent.containsBean(TRANSACTION_LISTENER)) {
             child.addBeanPostProcessor(parent.getBean(TRANSACTION_LISTENER, BeanPostProcessor.class));
@@ -50,7 +52,7 @@ final class ContextHierarchy {
                 && binder.bind("lease.leader-only.enabled", Boolean.class).orElse(true);
     }
 
-    static void checkAncestors(ApplicationContext context) {
+    public static void checkAncestors(ApplicationContext context) {
         for (ApplicationContext parent = context.getParent(); parent != null; parent = parent.getParent()) {
             requireGuarded(
                     parent,
@@ -60,7 +62,7 @@ final class ContextHierarchy {
     }
 
     /** Called after the child's refresh: a parent isn't notified of a child any earlier. */
-    static void checkChild(ApplicationContext child) {
+    public static void checkChild(ApplicationContext child) {
         requireGuarded(
                 child,
                 "its application context is a child that SpringApplication didn't create.",
@@ -120,7 +122,7 @@ final class ContextHierarchy {
 
     private static Stream<LeaderOnlyMethod> methodsOf(ConfigurableListableBeanFactory beans, String name) {
         Object bean = beans.getSingleton(name);
-        if (beans.getBeanDefinition(name).isAbstract() || LeaderOnlyPostProcessor.isGuarded(bean)) {
+        if (beans.getBeanDefinition(name).isAbstract() || LeaderOnlyAdvice.isGuarded(bean)) {
             return Stream.empty();
         }
         try {

@@ -1,28 +1,33 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
+import io.leasehold.spring.internal.leaderonly.ListenerAnnotations;
 import java.lang.reflect.AnnotatedElement;
+import java.util.List;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.CannotLoadBeanClassException;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 
 /**
- * Creates the lazy beans whose listeners follow a lease. Spring starts the container of a listener that is created later at
- * once, before it can be held back.
+ * Creates the lazy beans whose listeners follow a lease. If such a bean were created later, Spring would start its container
+ * before it could be held back.
  */
-final class LazyListeners {
+public final class LazyListeners {
     private final ConfigurableListableBeanFactory beans;
-    private final ObjectProvider<LeaderLifecycle> leases;
+    private final Supplier<List<ManagedLease>> leases;
 
-    LazyListeners(ConfigurableListableBeanFactory beans, ObjectProvider<LeaderLifecycle> leases) {
+    public LazyListeners(ConfigurableListableBeanFactory beans, Supplier<List<ManagedLease>> leases) {
         this.beans = beans;
         this.leases = leases;
     }
 
     /** To be called while the singletons are created. */
-    void create() {
+    public void create() {
         for (String name : beans.getBeanDefinitionNames()) {
             BeanDefinition definition = beans.getMergedBeanDefinition(name);
             if (definition.isLazyInit() && definition.isSingleton() && !definition.isAbstract() && follows(name)) {
@@ -54,9 +59,9 @@ final class LazyListeners {
 
     private boolean isNamed(AnnotatedElement element) {
         return ListenerAnnotations.on(element).stream()
-                .anyMatch(listener -> leases.stream()
-                        .flatMap(lease -> lease.named().stream())
-                        .anyMatch(name ->
-                                name.equals("*") || name.equals(beans.resolveEmbeddedValue(listener.getString("id")))));
+                .anyMatch(listener -> leases.get().stream()
+                        .flatMap(lease -> lease.listenerNames().stream())
+                        .anyMatch(name -> name.equals(ListenerNames.EVERY)
+                                || name.equals(beans.resolveEmbeddedValue(listener.getString("id")))));
     }
 }

@@ -1,5 +1,7 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.LeadershipLost;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

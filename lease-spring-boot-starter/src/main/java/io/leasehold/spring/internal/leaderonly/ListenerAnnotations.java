@@ -1,5 +1,6 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.UnsuitableListenerException;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -17,7 +18,7 @@ import org.springframework.util.StringValueResolver;
 
 /** Recognizes listeners and message handlers by their annotations, without depending on a messaging library. */
 @SuppressWarnings("deprecation")
-final class ListenerAnnotations {
+public final class ListenerAnnotations {
     /** Its container serves other listeners too, and a channel keeps no message: its calls are skipped instead. */
     static final String REDIS_LISTENER = "org.springframework.data.redis.annotation.RedisListener";
 
@@ -32,7 +33,7 @@ final class ListenerAnnotations {
     private ListenerAnnotations() {}
 
     /** The listener annotations of a method or a class, such as {@code @JmsListener}. */
-    static List<MergedAnnotation<?>> on(AnnotatedElement element) {
+    public static List<MergedAnnotation<?>> on(AnnotatedElement element) {
         return annotations(element).stream(MAPPING)
                 .<MergedAnnotation<?>>mapMulti((mapping, found) -> {
                     MergedAnnotation<?> listener = mapping.getMetaSource();
@@ -45,7 +46,7 @@ final class ListenerAnnotations {
                 .toList();
     }
 
-    /** The ids of those listeners, which are to follow a lease. */
+    /** The ids of the listeners on a method or a class. Each needs one to follow a lease. */
     static List<String> requireIds(AnnotatedElement element, StringValueResolver values) {
         List<String> ids = new ArrayList<>();
         for (MergedAnnotation<?> listener : on(element)) {
@@ -66,7 +67,7 @@ final class ListenerAnnotations {
     }
 
     /** Whether the listener on a class calls the method: it is a handler, or a public method of a class without handlers. */
-    static boolean isCalledByListenerOf(Class<?> type, Method method) {
+    public static boolean isCalledByListenerOf(Class<?> type, Method method) {
         return !on(type).isEmpty()
                 && (isHandler(method)
                         || (Modifier.isPublic(method.getModifiers())
@@ -76,7 +77,7 @@ final class ListenerAnnotations {
     }
 
     /** Whether a method without a listener annotation looks like one that a messaging framework calls. */
-    static boolean mayHandleMessages(Method method) {
+    public static boolean mayHandleMessages(Method method) {
         return CALLBACKS.contains(method.getName())
                 || isHandler(method)
                 || annotations(method).stream()

@@ -1,4 +1,4 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +9,10 @@ import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
 import io.leasehold.SurrenderReason;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.FakeContainer;
+import io.leasehold.spring.Internals;
+import io.leasehold.spring.LeaderLifecycleTest;
+import io.leasehold.spring.ListenerContainer;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,7 +25,7 @@ import org.springframework.context.support.GenericApplicationContext;
 class AdmissionTest {
     private final LeaderLease lease = new LeaderLease(LeaderLifecycleTest.SETTINGS, MemoryStores.lease(), null);
     private final GenericApplicationContext context = new GenericApplicationContext();
-    private final LeaseListeners listeners = new LeaseListeners(lease, 1, Runnable::run);
+    private final ContainerGroup listeners = new ContainerGroup(lease, 1, Runnable::run);
 
     @BeforeEach
     void lead() {
@@ -38,11 +42,11 @@ class AdmissionTest {
 
     @Test
     void nothingIsLetInBeforeTheWorkOfATermBegins() {
-        assertThat(listeners.beginCall()).isFalse();
+        assertThat(listeners.admission().beginCall()).isFalse();
 
         listeners.beginTerm(lease.current().orElseThrow());
-        assertThat(listeners.beginCall()).isTrue();
-        listeners.endCall();
+        assertThat(listeners.admission().beginCall()).isTrue();
+        listeners.admission().endCall();
     }
 
     @Test
@@ -62,17 +66,17 @@ class AdmissionTest {
         draining.start();
         await().until(draining::isHeld);
         Lease term = draining.current().orElseThrow();
-        LeaseListeners followers = new LeaseListeners(draining, 1, Runnable::run);
+        ContainerGroup followers = new ContainerGroup(draining, 1, Runnable::run);
         followers.beginTerm(term);
         ListenerContainer container = new ListenerContainer("orders", new FakeContainer("orders"));
-        container.follow(followers);
+        Internals.adapterOf(container).gate().join(followers);
 
         container.enter();
         draining.stepDown();
-        assertThat(followers.beginRequiredCall()).isTrue();
-        followers.endCall();
+        assertThat(followers.admission().beginRequiredCall()).isTrue();
+        followers.admission().endCall();
         container.leave();
-        assertThat(followers.beginCall()).isFalse();
+        assertThat(followers.admission().beginCall()).isFalse();
         stopped.countDown();
         draining.close();
     }
@@ -90,7 +94,7 @@ class AdmissionTest {
         container.enter();
         started.start();
         AtomicBoolean stopped = new AtomicBoolean();
-        container.stop(() -> stopped.set(true));
+        Internals.adapterOf(container).stop(() -> stopped.set(true));
         assertThat(stopped).isTrue();
     }
 
@@ -102,7 +106,7 @@ class AdmissionTest {
         listeners.awaitStopped();
 
         assertThat(term.isSurrendering()).isFalse();
-        assertThat(listeners.beginCall()).isFalse();
+        assertThat(listeners.admission().beginCall()).isFalse();
         assertThat(listeners.status().inFlight()).isZero();
     }
 }

@@ -1,15 +1,19 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.spring.FakeContainer;
+import io.leasehold.spring.Internals;
+import io.leasehold.spring.ListenerContainer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-class FollowedContainerTest {
+class ManagedContainerTest {
     private final FakeContainer fake = new FakeContainer("fake");
     private final Executor sameThread = Runnable::run;
-    private final FollowedContainer container = new FollowedContainer(new ListenerContainer("fake", fake), sameThread);
+    private final ManagedContainer container =
+            new ManagedContainer(Internals.adapterOf(new ListenerContainer("fake", fake)), sameThread);
 
     @Test
     void aStartNeverPrecedesTheEndOfTheStopBeforeIt() {

@@ -1,4 +1,4 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -6,7 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.FakeContainer;
+import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.Replica;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;

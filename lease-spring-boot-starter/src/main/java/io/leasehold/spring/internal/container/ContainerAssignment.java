@@ -1,5 +1,8 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.spring.internal.ListenerNames;
 import java.util.Collection;
@@ -10,8 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
@@ -19,12 +24,17 @@ import org.springframework.context.SmartLifecycle;
 @SuppressWarnings("deprecation")
 final class ContainerAssignment {
     private final ApplicationContext context;
+    private final Function<ListenerContainer, ContainerAdapter> adapters;
     private final Map<String, ListenerContainer> found = new LinkedHashMap<>();
     private final Set<String> ambiguous = new HashSet<>();
-    private final Map<String, LeaderLifecycle> assigned = new LinkedHashMap<>();
+    private final Map<String, ManagedLease> assigned = new LinkedHashMap<>();
 
-    ContainerAssignment(ApplicationContext context, List<ListenerSource> sources) {
+    ContainerAssignment(
+            ApplicationContext context,
+            List<ListenerSource> sources,
+            Function<ListenerContainer, ContainerAdapter> adapters) {
         this.context = context;
+        this.adapters = adapters;
         List<ListenerContainer> all = sources.stream()
                 .<ListenerContainer>flatMap(ListenerSource::containers)
                 .toList();
@@ -37,7 +47,7 @@ final class ContainerAssignment {
         all.forEach(container -> found.putIfAbsent(container.name(), container));
     }
 
-    void assign(LeaderLifecycle lease, Collection<String> names) {
+    void assign(ManagedLease lease, Collection<String> names) {
         for (String name : names) {
             if (name.equals(ListenerNames.EVERY)) {
                 wildcard().forEach(each -> assignOne(lease, each));
@@ -48,9 +58,9 @@ final class ContainerAssignment {
     }
 
     /** Assigns the optional names that no other lease has taken. */
-    void assignAvailable(LeaderLifecycle lease) {
+    void assignAvailable(ManagedLease lease) {
         for (String name : found.keySet()) {
-            if (lease.named().contains(ListenerNames.IF_AVAILABLE + name)
+            if (lease.listenerNames().contains(ListenerNames.IF_AVAILABLE + name)
                     && conflict(lease, name).isEmpty()) {
                 assigned.put(name, lease);
             }
@@ -60,11 +70,11 @@ final class ContainerAssignment {
     /**
      * Adds the new containers to their leases.
      *
-     * @param complete whether everything that is named has to exist
+     * @param complete whether every named container has to exist
      */
     void apply(boolean complete) {
         assigned.forEach((name, lease) -> {
-            if (!isCovered(name) && !lease.followers().isFollowedBy(name, found.get(name))) {
+            if (!isCovered(name) && !lease.group().contains(name, adapterOf(name))) {
                 add(lease, name, complete);
             }
         });
@@ -96,7 +106,7 @@ final class ContainerAssignment {
                         .orElse(name);
     }
 
-    private void assignOne(LeaderLifecycle lease, String name) {
+    private void assignOne(ManagedLease lease, String name) {
         conflict(lease, name).ifPresent(other -> {
             throw new UnsuitableListenerException(
                     "The listener '" + name + "' follows two leases, '"
@@ -115,7 +125,7 @@ final class ContainerAssignment {
         assigned.put(name, lease);
     }
 
-    private Optional<Map.Entry<String, LeaderLifecycle>> conflict(LeaderLifecycle lease, String name) {
+    private Optional<Map.Entry<String, ManagedLease>> conflict(ManagedLease lease, String name) {
         return assigned.entrySet().stream()
                 .filter(other -> !other.getValue().equals(lease))
                 .filter(other -> other.getKey().equals(name)
@@ -140,12 +150,17 @@ final class ContainerAssignment {
         return found.get(name) instanceof EndpointContainer group ? group.endpoints() : List.of();
     }
 
-    private void add(LeaderLifecycle lease, String name, boolean complete) {
+    private @Nullable ContainerAdapter adapterOf(String name) {
         ListenerContainer container = found.get(name);
+        return container == null ? null : adapters.apply(container);
+    }
+
+    private void add(ManagedLease lease, String name, boolean complete) {
+        ContainerAdapter container = adapterOf(name);
         if (container != null) {
-            lease.followers().add(container);
+            lease.group().add(container);
         } else if (context.containsBean(name) && context.isTypeMatch(name, SmartLifecycle.class)) {
-            lease.followers().add(new ListenerContainer(name, context.getBean(name, SmartLifecycle.class)));
+            lease.group().add(adapters.apply(new ListenerContainer(name, context.getBean(name, SmartLifecycle.class))));
         } else if (complete) {
             throw new UnsuitableListenerException(
                     "The listener '" + name + "' is to follow the lease '" + lease.name()

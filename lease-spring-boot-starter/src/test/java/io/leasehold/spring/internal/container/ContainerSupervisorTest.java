@@ -1,4 +1,4 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -7,7 +7,13 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.FakeContainer;
+import io.leasehold.spring.Internals;
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.Replica;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -42,8 +48,9 @@ class ContainerSupervisorTest {
             return failure.get();
         }
     };
-    private final List<FollowedContainer> followed = List.of(new FollowedContainer(reporting, Runnable::run));
-    private final ListenersProgress progress = new ListenersProgress(SETTINGS.drainTimeout());
+    private final List<ManagedContainer> followed =
+            List.of(new ManagedContainer(Internals.adapterOf(reporting), Runnable::run));
+    private final GroupProgress progress = new GroupProgress(SETTINGS.drainTimeout());
     private Lease term;
     private ContainerSupervisor supervisor;
     private long nowNs;

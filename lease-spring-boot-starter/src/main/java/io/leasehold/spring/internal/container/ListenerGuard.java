@@ -1,4 +1,4 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.container;
 
 import java.lang.reflect.Modifier;
 import java.util.Set;
@@ -10,17 +10,17 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
 
-/** Lets a listener handle messages while the lease is held. */
-record ListenerGuard(ListenerContainer container) implements MethodInterceptor {
+/** The advice that checks the lease before a listener handles a message. */
+public record ListenerGuard(ContainerAdapter container) implements MethodInterceptor {
     private static final Set<String> HANDLING = Set.of("onMessage", "onMessageBatch", "onAmqpMessage", "received");
 
-    static boolean isOn(Object listener) {
+    public static boolean isOn(Object listener) {
         return listener instanceof Advised proxy
                 && Stream.of(proxy.getAdvisors()).anyMatch(advisor -> advisor.getAdvice() instanceof ListenerGuard);
     }
 
     /** Creates a proxy with the interfaces of the listener, and with this guard as its first advice. */
-    Object proxy(Object listener, Consumer<ProxyFactory> customizer) {
+    public Object proxy(Object listener, Consumer<ProxyFactory> customizer) {
         ProxyFactory factory =
                 new ProxyFactory(interfacesOf(listener.getClass()).distinct().toArray(Class<?>[]::new));
         factory.setTarget(listener);
@@ -41,11 +41,11 @@ record ListenerGuard(ListenerContainer container) implements MethodInterceptor {
             container.refuseIfTermEnded(failure, call.getArguments());
             throw failure;
         } finally {
-            container.leave();
+            container.gate().leave();
         }
     }
 
-    /** Those that every proxy can have. */
+    /** Omits sealed and non-public interfaces, which a proxy can't always implement. */
     private static Stream<Class<?>> interfacesOf(Class<?> type) {
         Stream<Class<?>> above = Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                 .flatMap(ListenerGuard::interfacesOf);

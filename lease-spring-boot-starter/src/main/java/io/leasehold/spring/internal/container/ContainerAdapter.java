@@ -1,0 +1,36 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.spring.ListenerContainer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.SmartLifecycle;
+
+/** Gives this package access to a {@link ListenerContainer}. The methods of the same names there are protected, and describe them. */
+public interface ContainerAdapter {
+    String name();
+
+    /** Identifies the container. A source creates a new {@link ListenerContainer} for it on each call. */
+    SmartLifecycle lifecycle();
+
+    MessageGate gate();
+
+    void holdBack();
+
+    boolean startsByItself();
+
+    boolean isRunning();
+
+    @Nullable
+    String failure();
+
+    void start();
+
+    void stop(Runnable whenStopped);
+
+    int inFlight();
+
+    void awaitQuiet();
+
+    void admit(@Nullable Object... arguments);
+
+    void refuseIfTermEnded(Throwable failure, @Nullable Object... arguments);
+}

@@ -1,0 +1,234 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.spring.ListenerStopPolicy;
+import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.Admission;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The listener containers that follow one lease. {@link ContainerRegistry} adds them, and {@link ManagedLease} starts and stops
+ * them with each term. Thread-safe.
+ */
+public final class ContainerGroup {
+    private static final Logger LOG = LoggerFactory.getLogger(ContainerGroup.class);
+
+    private final LeaderLease lease;
+    private final int startAttempts;
+    private final Executor workers;
+    private final Admission admission;
+    private final LongAdder refused = new LongAdder();
+    private final GroupProgress progress;
+    private final Map<String, ManagedContainer> containers = new ConcurrentHashMap<>();
+    private final AtomicBoolean reconciling = new AtomicBoolean();
+    /** The term for which containers are started. Null as soon as the leader begins to step down. */
+    private volatile @Nullable Lease term;
+
+    private volatile @Nullable ContainerSupervisor supervisor;
+
+    /**
+     * @param startAttempts how often a container may fail in one term
+     * @param workers runs the calls of containers, which may block
+     */
+    ContainerGroup(LeaderLease lease, int startAttempts, Executor workers) {
+        if (startAttempts < 1) {
+            throw new IllegalArgumentException("startAttempts is " + startAttempts + ", and must be 1 or more");
+        }
+        this.lease = lease;
+        this.startAttempts = startAttempts;
+        this.workers = workers;
+        this.admission = new Admission(name());
+        this.progress = new GroupProgress(lease.settings().drainTimeout());
+    }
+
+    LeaderLease lease() {
+        return lease;
+    }
+
+    public Admission admission() {
+        return admission;
+    }
+
+    public ListenersStatus status() {
+        return new ListenersStatus(
+                progress.stage(),
+                progress.since(),
+                names(ManagedContainer::isRunning),
+                names(container -> !container.isRunning()),
+                admission.runningCalls()
+                        + containers.values().stream()
+                                .mapToInt(ManagedContainer::inFlight)
+                                .sum(),
+                progress.startFailure(),
+                progress.startFailures(),
+                refused.sum(),
+                admission.skippedCalls());
+    }
+
+    boolean isAnyRunning() {
+        return containers.values().stream().anyMatch(ManagedContainer::isRunning);
+    }
+
+    /** Whether the container needn't be added. A new container with the same name replaces the old one once that is quiet. */
+    boolean contains(String name, @Nullable ContainerAdapter found) {
+        ManagedContainer known = containers.get(name);
+        return known != null && (found == null || known.isSameAs(found) || !known.isQuiet());
+    }
+
+    /** Replaces no container while the group starts, because that start knows only the old one. A later poll replaces it. */
+    synchronized void add(ContainerAdapter container) {
+        if (progress.stage() != Stage.STARTING || !containers.containsKey(container.name())) {
+            container.gate().join(this);
+            containers.put(container.name(), new ManagedContainer(container, workers));
+        }
+    }
+
+    Collection<ManagedContainer> containers() {
+        return containers.values();
+    }
+
+    /** Turns off the auto-startup of all containers, and stops those that run without the lease. */
+    void holdBack() {
+        RuntimeException failure = null;
+        for (ManagedContainer container : containers.values()) {
+            try {
+                container.holdBack();
+            } catch (RuntimeException e) {
+                // The other containers still have to be held back.
+                failure = e;
+            }
+        }
+        stopWithoutLease();
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    /** Holds the containers back and, on the leader, supervises them. Uses a worker thread, because a container may block. */
+    void reconcile() {
+        if (!containers.isEmpty() && reconciling.compareAndSet(false, true)) {
+            workers.execute(() -> {
+                try {
+                    holdBack();
+                    supervise();
+                } catch (RuntimeException e) {
+                    LOG.warn("Lease {}: can't hold back or check a listener container; retrying", name(), e);
+                } finally {
+                    reconciling.set(false);
+                }
+            });
+        }
+    }
+
+    private void supervise() {
+        ContainerSupervisor current = supervisor;
+        if (current != null) {
+            current.poll(containers.values(), System.nanoTime());
+        }
+    }
+
+    /** Counts the message, and stops its container, which shouldn't be running. */
+    void messageRefused() {
+        refused.increment();
+        reconcile();
+    }
+
+    /** Admits the work of a new term. {@link #awaitStopped()} must follow before the lease is released. */
+    synchronized void beginTerm(Lease begun) {
+        term = begun;
+        admission.open(begun);
+        progress.enterAndClearFailure(Stage.STARTING);
+    }
+
+    /**
+     * Starts all containers. Waits until they run, or until the leader begins to step down.
+     *
+     * @throws IllegalStateException if a container can't be started. The leader then steps down, which stops all of them
+     */
+    void startAll(Lease begun, ListenerStopPolicy onStop) {
+        ContainerStarter starter = new ContainerStarter(
+                begun,
+                lease.settings(),
+                () -> begun.equals(term) && begun.isHeld(),
+                startAttempts,
+                progress::startFailed);
+        List<ManagedContainer> all = List.copyOf(containers.values());
+        if (starter.start(all)) {
+            progress.enterAndClearFailure(Stage.STARTED);
+            ContainerSupervisor next =
+                    new ContainerSupervisor(begun, lease.settings(), startAttempts, onStop, progress, lease::stepDown);
+            next.expectRunning(all);
+            supervisor = next;
+        }
+    }
+
+    /** Stops all containers, without waiting. */
+    synchronized void beginStop() {
+        term = null;
+        supervisor = null;
+        progress.enter(Stage.STOPPING);
+        containers.values().forEach(ManagedContainer::stop);
+    }
+
+    /** Waits, without a timeout, until all work has finished and no more can begin. */
+    void awaitStopped() {
+        awaitQuiet();
+        // Work may have begun since the check. None begins after close(), so a second check is enough.
+        admission.close();
+        awaitQuiet();
+        progress.enter(Stage.HELD_BACK);
+    }
+
+    private void awaitQuiet() {
+        admission.awaitCalls();
+        containers.values().forEach(ManagedContainer::awaitQuiet);
+    }
+
+    /** Warns once if the drain timeout has passed. Doesn't call the containers, which might block. */
+    void warnIfOverdue(Lease ended) {
+        if (progress.becomesOverdue(ended)) {
+            LOG.warn(
+                    "Lease {}, epoch {}: work didn't stop in time: listeners {}, and {} calls of @LeaderOnly methods. This"
+                            + " instance can't lead again before they return",
+                    ended.name(),
+                    ended.epoch(),
+                    names(ManagedContainer::isStopping),
+                    admission.runningCalls());
+        }
+    }
+
+    private void stopWithoutLease() {
+        List<ManagedContainer> running =
+                containers.values().stream().filter(ManagedContainer::isRunning).toList();
+        synchronized (this) {
+            Lease current = term;
+            if (current == null || !current.isHeld()) {
+                running.forEach(ManagedContainer::stop);
+            }
+        }
+    }
+
+    private List<String> names(Predicate<ManagedContainer> filter) {
+        return containers.values().stream()
+                .filter(filter)
+                .map(ManagedContainer::name)
+                .sorted()
+                .toList();
+    }
+
+    private String name() {
+        return lease.settings().name();
+    }
+}

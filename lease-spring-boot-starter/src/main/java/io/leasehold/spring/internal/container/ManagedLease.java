@@ -1,0 +1,235 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.LeaseStatus;
+import io.leasehold.SurrenderReason;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.LeadershipLost;
+import io.leasehold.spring.ListenerStopPolicy;
+import io.leasehold.spring.internal.Waits;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.Lifecycle;
+import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.context.event.ContextStartedEvent;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.util.ClassUtils;
+
+/** Runs one lease and its {@link ContainerGroup} in an application context, as {@link LeaderLifecycle} describes. Thread-safe. */
+public final class ManagedLease {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderLifecycle.class);
+    private static final SimpleAsyncTaskExecutor WORKERS = workers();
+
+    private final LeaderLease lease;
+    private final List<String> listenerNames;
+    private final ContainerGroup group;
+    private final ApplicationContext context;
+    private final LeadershipEvents events;
+    private final Duration phaseTimeout;
+
+    private volatile ListenerStopPolicy onListenerStop = ListenerStopPolicy.WARN;
+    private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
+    private volatile @Nullable Lease surrendered;
+    private boolean closing;
+    private boolean contending;
+    private boolean warned;
+    private long acquiredNs;
+
+    public ManagedLease(
+            LeaderLease lease,
+            List<String> listenerNames,
+            int startAttempts,
+            ApplicationContext context,
+            Duration phaseTimeout) {
+        this.lease = lease;
+        this.listenerNames = List.copyOf(listenerNames);
+        this.group = new ContainerGroup(lease, startAttempts, WORKERS);
+        this.context = context;
+        this.events = new LeadershipEvents(context);
+        this.phaseTimeout = phaseTimeout;
+    }
+
+    private static SimpleAsyncTaskExecutor workers() {
+        SimpleAsyncTaskExecutor workers = new SimpleAsyncTaskExecutor("lease-listeners-");
+        workers.setDaemon(true);
+        return workers;
+    }
+
+    public LeaderLease lease() {
+        return lease;
+    }
+
+    public ContainerGroup group() {
+        return group;
+    }
+
+    public void setOnListenerStop(ListenerStopPolicy policy) {
+        onListenerStop = policy;
+    }
+
+    String name() {
+        return lease.settings().name();
+    }
+
+    /** The value of {@code lease.listeners}. */
+    List<String> listenerNames() {
+        return listenerNames;
+    }
+
+    /** Doesn't join the election yet. That follows when the context has started. */
+    public void start() {
+        // The previous stop may have exceeded the phase's timeout. The next term must not begin before the lease is
+        // closed.
+        closed.join();
+        synchronized (this) {
+            if (isRunning()) {
+                return;
+            }
+            warnOfShortPhase();
+            contending = false;
+            closing = false;
+            closed = new CompletableFuture<>();
+        }
+    }
+
+    public boolean isRunning() {
+        return !closed.isDone();
+    }
+
+    public void onContextEvent(ApplicationContextEvent event) {
+        if (event.getApplicationContext().equals(context) && isStart(event)) {
+            group.admission().markApplicationStarted();
+            // A context that restarts starts every container, even those that were held back.
+            group.holdBack();
+            contend();
+        }
+    }
+
+    /** Whether the context has started, for the first time or again. */
+    static boolean isStart(ApplicationContextEvent event) {
+        return event instanceof ContextRefreshedEvent || event instanceof ContextStartedEvent;
+    }
+
+    private synchronized void contend() {
+        if (group.admission().hasApplicationStarted() && !contending && !closing && isRunning()) {
+            lease.start();
+            contending = true;
+        }
+    }
+
+    /** Whether this instance may be about to lead. */
+    boolean isUndecided() {
+        LeaseStatus status = lease.status();
+        return switch (status.phase()) {
+            case HOLDING -> !group.admission().isOpen();
+            case STANDBY ->
+                status.currentHolder() == null
+                        && status.reachable()
+                        && status.stateFailure() == null
+                        && status.resting().isZero();
+            case DRAINING, CLOSED -> false;
+        };
+    }
+
+    public void onAcquired(Lease term) {
+        acquiredNs = System.nanoTime();
+        surrendered = null;
+        withContextClassLoader(() -> {
+            group.admission().preparation().run(term, () -> {
+                group.beginTerm(term);
+                events.publish(new LeadershipAcquired(term.name(), term.holder(), term.epoch()));
+            });
+            group.startAll(term, onListenerStop);
+        });
+    }
+
+    public void onSurrendered(Lease term, SurrenderReason reason) {
+        group.beginStop();
+        surrendered = term;
+        Duration held = Duration.ofNanos(System.nanoTime() - acquiredNs);
+        withContextClassLoader(() -> {
+            List<Throwable> failures = events.publish(new LeadershipLost(term.name(), term.epoch(), reason, held));
+            group.awaitStopped();
+            if (!failures.isEmpty()) {
+                IllegalStateException unconfirmed = new IllegalStateException(
+                        "A listener of LeadershipLost failed, so the lease expires instead of being released");
+                failures.forEach(unconfirmed::addSuppressed);
+                throw unconfirmed;
+            }
+        });
+    }
+
+    /**
+     * After a restart by Spring Boot's developer tools, the election's threads may still have the class loader of the previous
+     * context. The listeners' threads would inherit it.
+     */
+    private void withContextClassLoader(Runnable work) {
+        ClassLoader before = ClassUtils.overrideThreadContextClassLoader(context.getClassLoader());
+        try {
+            work.run();
+        } finally {
+            if (before != null) {
+                Thread.currentThread().setContextClassLoader(before);
+            }
+        }
+    }
+
+    /** Closes the lease on a worker thread. */
+    public synchronized CompletableFuture<Void> closeAsync() {
+        if (!closing && isRunning()) {
+            closing = true;
+            CompletableFuture<Void> done = closed;
+            WORKERS.execute(() -> close(done));
+        }
+        return closed;
+    }
+
+    private void close(CompletableFuture<Void> done) {
+        try {
+            lease.close();
+        } catch (RuntimeException e) {
+            LOG.error("Lease {} could not be closed", name(), e);
+        } finally {
+            done.complete(null);
+        }
+    }
+
+    /** Waits until all containers have begun to stop, at most for the drain timeout. */
+    void awaitStopping() {
+        Waits.pollWhile(
+                () -> isRunning() && group.isAnyRunning(), lease.settings().drainTimeout());
+    }
+
+    /** Called periodically while the context runs. Doesn't call the containers, which might block. */
+    void poll() {
+        Lease ended = surrendered;
+        if (ended != null) {
+            group.warnIfOverdue(ended);
+        }
+        // A restore from a checkpoint restarts the context without an event.
+        if (context instanceof Lifecycle lifecycle && lifecycle.isRunning()) {
+            contend();
+        }
+    }
+
+    private void warnOfShortPhase() {
+        Duration drain = lease.settings().drainTimeout();
+        if (!warned && drain.compareTo(phaseTimeout) > 0) {
+            warned = true;
+            LOG.warn(
+                    "Lease {}: the drain timeout is {}, but the context waits only {} for a phase to stop; lengthen"
+                            + " spring.lifecycle.timeout-per-shutdown-phase, or the lease may not be released at shutdown",
+                    name(),
+                    drain,
+                    phaseTimeout);
+        }
+    }
+}

@@ -1,0 +1,10 @@
+/**
+ * Implements {@link io.leasehold.spring.LeaderOnly}. Not for applications: it can change in any release.
+ *
+ * <p>{@code LeaderOnlyRegistry} finds the annotated methods and the containers that call them. {@code LeaderOnlyAdvice} checks
+ * the lease before each call.
+ */
+@NullMarked
+package io.leasehold.spring.internal.leaderonly;
+
+import org.jspecify.annotations.NullMarked;
