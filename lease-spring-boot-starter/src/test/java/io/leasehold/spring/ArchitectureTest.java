@@ -52,6 +52,12 @@ class ArchitectureTest {
             .haveNameMatching("io\\.leasehold\\.spring\\.(?!internal\\.)[a-z]+\\..*");
 
     @ArchTest
+    static final ArchRule theStoresDoNotKnowEachOther = slices().matching(
+                    "io.leasehold.spring.autoconfigure.internal.(*)..")
+            .should()
+            .notDependOnEachOther();
+
+    @ArchTest
     static final ArchRule transactionsDoNotKnowThePostProcessor = noClasses()
             .that()
             .resideInAPackage("..spring.transaction")
@@ -129,7 +135,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyItsPackageAndItsStoresKnowRedis = onlyKnows(
-            "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|RedisBackEnd)",
+            "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|internal\\.redis\\.)",
             "org.springframework.data.redis..",
             "io.lettuce..",
             "io.leasehold.redis..");

@@ -3,17 +3,18 @@ package io.leasehold.spring.autoconfigure;
 import io.leasehold.LeaseSettings;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The stores that the properties name, each kept where its own properties say. */
+/** Selects the factory for a lease and for its state, as the properties say. */
 final class ConfiguredStores implements LeaseStores {
-    /** What an application has to bring for a store. */
+    /** What the application has to provide for each store. */
     private static final Map<Store, String> NEEDS = Map.of(
             Store.JDBC,
             "a DataSource bean and the module spring-boot-sql; spring-boot-starter-jdbc brings both, and makes the bean from"
@@ -24,43 +25,43 @@ final class ConfiguredStores implements LeaseStores {
             "a bean that is declared as LettuceConnectionFactory, such as spring-boot-starter-data-redis makes");
 
     private final LeaseProperties properties;
-    private final Map<Store, StoreBackEnd> backEnds = new EnumMap<>(Store.class);
+    private final Map<String, StoreFactory> factories = new HashMap<>();
 
-    ConfiguredStores(LeaseProperties properties, Stream<StoreBackEnd> backEnds) {
+    ConfiguredStores(LeaseProperties properties, Stream<StoreFactory> factories) {
         this.properties = properties;
-        backEnds.forEach(backEnd -> this.backEnds.put(backEnd.store(), backEnd));
+        factories.forEach(factory -> this.factories.put(factory.name(), factory));
     }
 
-    /** An instance that always leads takes the lease's id and epoch from where its state is, so that the state goes on. */
+    /** An instance that always leads reads the lease's id and epoch from the state's store, so that it continues that state. */
     @Override
     public LeaseStore leaseStore(LeaseSettings settings) {
         return properties.store() == Store.NONE
-                ? stateBackEnd().leaseStore(settings)
-                : backEnd("lease.store", properties.store()).leaseStore(settings);
+                ? stateFactory().leaseStore(settings)
+                : factory("lease.store", properties.store()).leaseStore(settings);
     }
 
     @Override
     public StateStore stateStore(LeaseSettings settings) {
-        return stateBackEnd().stateStore(settings);
+        return stateFactory().stateStore(settings);
     }
 
-    private StoreBackEnd stateBackEnd() {
+    private StoreFactory stateFactory() {
         Store own = properties.state().store();
         if (own != null && own != Store.NONE) {
-            return backEnd("lease.state.store", own);
+            return factory("lease.state.store", own);
         }
         boolean inFiles = properties.state().path() != null || properties.store() == Store.NONE;
-        return backEnd("lease.store", inFiles ? Store.FILE : properties.store());
+        return factory("lease.store", inFiles ? Store.FILE : properties.store());
     }
 
-    private StoreBackEnd backEnd(String property, Store store) {
-        StoreBackEnd backEnd = backEnds.get(store);
-        if (backEnd == null) {
+    private StoreFactory factory(String property, Store store) {
+        String name = store.name().toLowerCase(Locale.ROOT);
+        StoreFactory factory = factories.get(name);
+        if (factory == null) {
             throw new LeaseConfigurationException(
-                    property + " is '" + store.name().toLowerCase(Locale.ROOT) + "', which requires " + NEEDS.get(store)
-                            + ".",
+                    property + " is '" + name + "', which requires " + NEEDS.get(store) + ".",
                     "Add it, or set " + property + " to another store.");
         }
-        return backEnd;
+        return factory;
     }
 }

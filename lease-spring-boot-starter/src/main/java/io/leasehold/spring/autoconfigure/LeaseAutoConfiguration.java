@@ -5,6 +5,8 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.autoconfigure.internal.StoreFactory;
+import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
@@ -54,9 +56,10 @@ public final class LeaseAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     LeaseStores leaseStores(
-            LeaseProperties properties, Environment environment, ObjectProvider<StoreBackEnd> backEnds) {
-        FileBackEnd files = new FileBackEnd(properties, LeaseSpec.single(properties, environment));
-        return new ConfiguredStores(properties, Stream.concat(Stream.of(files), backEnds.stream()));
+            LeaseProperties properties, Environment environment, ObjectProvider<StoreFactory> factories) {
+        FileStoreFactory files = new FileStoreFactory(properties.fileSettings(
+                LeaseSpec.single(properties, environment).name()));
+        return new ConfiguredStores(properties, Stream.concat(Stream.of(files), factories.stream()));
     }
 
     @Bean(Leases.BEAN)
@@ -67,7 +70,7 @@ public final class LeaseAutoConfiguration {
         return new Leases(properties, stores, context);
     }
 
-    /** Not lazy: nobody asks for it. */
+    /** Not lazy, because no bean depends on it. */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean(name = "leaseSpread")
@@ -90,7 +93,7 @@ public final class LeaseAutoConfiguration {
         return new LeaderOnlyPostProcessor(leases);
     }
 
-    /** Not lazy: nobody asks for it. */
+    /** Not lazy, because no bean depends on it. */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean(name = "leaseFollowers")

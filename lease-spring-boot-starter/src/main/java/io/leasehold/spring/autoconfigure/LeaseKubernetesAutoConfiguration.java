@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.kubernetes.KubernetesStoreFactory;
 import io.leasehold.store.LeaseStore.CrashDetector;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -16,9 +17,8 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.core.env.Environment;
 
 /**
- * Leases and states in Kubernetes, for {@code lease.store} and {@code lease.state.store}. Takes the address and the
- * credentials of the application's {@link KubernetesClient} bean; where there is none, the client library finds the cluster
- * that the application runs in.
+ * Keeps leases and states in Kubernetes. Uses the address and the credentials of the application's {@link KubernetesClient} bean.
+ * Without such a bean, the client library finds the cluster that the application runs in.
  */
 @AutoConfiguration(before = LeaseAutoConfiguration.class)
 @ConditionalOnClass(KubernetesClient.class)
@@ -26,7 +26,7 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties({LeaseProperties.class, LeaseKubernetesProperties.class})
 final class LeaseKubernetesAutoConfiguration {
 
-    /** Leases in a database can use what Kubernetes knows of crashes. */
+    /** Crash detection also works for leases in other stores. */
     static final class OnUse extends AnyNestedCondition {
         OnUse() {
             super(ConfigurationPhase.PARSE_CONFIGURATION);
@@ -43,19 +43,24 @@ final class LeaseKubernetesAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    KubernetesBackEnd leaseKubernetesStores(
+    KubernetesStoreFactory leaseKubernetesStores(
             LeaseProperties properties,
             LeaseKubernetesProperties kubernetes,
             ObjectProvider<KubernetesClient> clients) {
-        return new KubernetesBackEnd(properties, kubernetes, clients);
+        return new KubernetesStoreFactory(
+                kubernetes.namespace(),
+                kubernetes.name(),
+                !properties.leases().isEmpty(),
+                properties.spread(),
+                clients);
     }
 
-    /** None outside of Kubernetes, so that the property can be set everywhere. */
+    /** Null outside Kubernetes, so that the property can be set everywhere. */
     @Bean
     @ConditionalOnFlag("lease.kubernetes.detect-crashes")
     @ConditionalOnMissingBean
     @Nullable
-    CrashDetector leaseCrashDetector(KubernetesBackEnd kubernetes, Environment environment) {
+    CrashDetector leaseCrashDetector(KubernetesStoreFactory kubernetes, Environment environment) {
         return CloudPlatform.KUBERNETES.isActive(environment) ? kubernetes.crashDetector() : null;
     }
 }

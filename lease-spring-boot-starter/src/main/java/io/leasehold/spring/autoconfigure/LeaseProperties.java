@@ -1,8 +1,10 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.ListenerStopPolicy;
+import io.leasehold.spring.autoconfigure.internal.file.FileSettings;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -89,6 +91,22 @@ record LeaseProperties(
     boolean isPartitioned(String name) {
         Named lease = leases.get(name);
         return lease != null && lease.partitions() != null;
+    }
+
+    FileSettings fileSettings(@Nullable String defaultName) {
+        Map<String, FileSettings.Directories> named = new HashMap<>();
+        leases.forEach((key, lease) -> named.put(
+                key,
+                new FileSettings.Directories(lease.file().path(), lease.state().path())));
+        return new FileSettings(
+                store == Store.NONE,
+                store == Store.FILE || store == Store.NONE,
+                file.create(),
+                file.groupAccess(),
+                defaultName,
+                new FileSettings.Directories(file.path(), state.path()),
+                named,
+                partitioned());
     }
 
     /** Where a lease or its state is kept. */

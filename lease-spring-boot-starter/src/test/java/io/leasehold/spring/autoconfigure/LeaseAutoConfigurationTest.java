@@ -8,7 +8,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.StarterAutoConfigurations;
-import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
@@ -152,7 +152,7 @@ class LeaseAutoConfigurationTest {
                         "lease.store=kubernetes",
                         "lease.state.store=file",
                         "lease.state.path=" + state)
-                .withBean(StoreBackEnd.class, OtherBackEnd::new)
+                .withBean(StoreFactory.class, OtherStoreFactory::new)
                 .run(context -> {
                     assertThat(context.getBean(StateStore.class).location()).isEqualTo(state.toString());
                     await().until(context.getBean(LeaderLease.class)::isHeld);
@@ -165,7 +165,7 @@ class LeaseAutoConfigurationTest {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
                 .withPropertyValues("lease.name=orders", "lease.store=kubernetes")
-                .withBean(StoreBackEnd.class, OtherBackEnd::new)
+                .withBean(StoreFactory.class, OtherStoreFactory::new)
                 .run(context ->
                         assertThat(context.getBean(StateStore.class).location()).isEqualTo("memory"));
     }
@@ -179,7 +179,7 @@ class LeaseAutoConfigurationTest {
                         "lease.store=kubernetes",
                         "lease.state.store=file",
                         "lease.file.path=" + directory)
-                .withBean(StoreBackEnd.class, OtherBackEnd::new)
+                .withBean(StoreFactory.class, OtherStoreFactory::new)
                 .run(context -> assertThat(context)
                         .getFailure()
                         .rootCause()
@@ -187,11 +187,11 @@ class LeaseAutoConfigurationTest {
     }
 
     /** Stands in for a server. */
-    private static final class OtherBackEnd implements StoreBackEnd {
+    private static final class OtherStoreFactory implements StoreFactory {
 
         @Override
-        public Store store() {
-            return Store.KUBERNETES;
+        public String name() {
+            return "kubernetes";
         }
 
         @Override

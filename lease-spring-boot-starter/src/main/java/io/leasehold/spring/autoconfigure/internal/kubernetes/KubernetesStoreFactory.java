@@ -1,11 +1,11 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.kubernetes;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.leasehold.LeaseSettings;
 import io.leasehold.kubernetes.KubernetesStores;
-import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
@@ -14,62 +14,70 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * Leases and states in the cluster that the application's client knows, or that the application runs in. Those with the same
+ * Creates stores in the cluster of the application's client, or in the cluster that the application runs in. Stores with the same
  * options share a client.
  */
-final class KubernetesBackEnd extends ServerBackEnd {
-    private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(10);
+public final class KubernetesStoreFactory extends ServerStoreFactory {
+    private static final Duration MIN_TIMEOUT = Duration.ofMillis(10);
 
-    private final LeaseProperties properties;
-    private final LeaseKubernetesProperties kubernetes;
+    private final @Nullable String namespace;
+    private final @Nullable String objectName;
+    private final boolean namedLeases;
+    private final boolean spread;
     private final ObjectProvider<KubernetesClient> clients;
     private final Map<KubernetesStores.Options, KubernetesStores> apis = new HashMap<>();
 
-    KubernetesBackEnd(
-            LeaseProperties properties,
-            LeaseKubernetesProperties kubernetes,
+    /** Takes the values of {@code lease.kubernetes.*}, whether {@code lease.leases} has entries, and {@code lease.spread}. */
+    public KubernetesStoreFactory(
+            @Nullable String namespace,
+            @Nullable String objectName,
+            boolean namedLeases,
+            boolean spread,
             ObjectProvider<KubernetesClient> clients) {
-        this.properties = properties;
-        this.kubernetes = kubernetes;
+        this.namespace = namespace;
+        this.objectName = objectName;
+        this.namedLeases = namedLeases;
+        this.spread = spread;
         this.clients = clients;
     }
 
     @Override
-    public Store store() {
-        return Store.KUBERNETES;
+    public String name() {
+        return "kubernetes";
     }
 
     @Override
-    LeaseStore newLeaseStore(LeaseSettings settings) {
+    protected LeaseStore newLeaseStore(LeaseSettings settings) {
         return open(settings, KubernetesStores::lease);
     }
 
     @Override
-    StateStore newStateStore(LeaseSettings settings) {
+    protected StateStore newStateStore(LeaseSettings settings) {
         return open(settings, KubernetesStores::state);
     }
 
     private <T> T open(LeaseSettings settings, BiFunction<KubernetesStores, String, T> opening) {
-        String name = name(settings);
+        String name = objectName(settings);
         KubernetesStores api = apis.computeIfAbsent(
-                new KubernetesStores.Options(kubernetes.namespace(), possible(timeout(settings))), this::connect);
+                new KubernetesStores.Options(namespace, atLeastMinimum(timeout(settings))), this::connect);
         try {
             return opening.apply(api, name);
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
                     "The name of the lease's object, from " + nameSource() + ", breaks a rule: " + e.getMessage() + ".",
-                    properties.leases().isEmpty()
-                            ? "Set lease.kubernetes.name to a name that Kubernetes allows."
-                            : "Give the lease another name.",
+                    namedLeases
+                            ? "Give the lease another name."
+                            : "Set lease.kubernetes.name to a name that Kubernetes allows.",
                     e);
         }
     }
 
-    /** Asks about pods, which are in the client's own namespace. */
-    CrashDetector crashDetector() {
+    /** Uses the client's own namespace, because the pods are there. */
+    public CrashDetector crashDetector() {
         return apis.computeIfAbsent(KubernetesStores.Options.DEFAULTS, this::connect)
                 .crashDetector();
     }
@@ -103,26 +111,25 @@ final class KubernetesBackEnd extends ServerBackEnd {
         }
     }
 
-    private String name(LeaseSettings settings) {
-        String name = kubernetes.name();
-        if (name == null) {
+    private String objectName(LeaseSettings settings) {
+        if (objectName == null) {
             return settings.name();
         }
-        if (!properties.leases().isEmpty() || properties.spread()) {
+        if (namedLeases || spread) {
             throw new LeaseConfigurationException(
-                    "lease.kubernetes.name is set beside " + (properties.spread() ? "lease.spread" : "lease.leases")
+                    "lease.kubernetes.name is set beside " + (spread ? "lease.spread" : "lease.leases")
                             + ", and several leases cannot share one object.",
                     "Leave it out: each lease is called by its name.");
         }
-        return name;
+        return objectName;
     }
 
     private String nameSource() {
-        return kubernetes.name() != null ? "lease.kubernetes.name" : "the lease's name";
+        return objectName != null ? "lease.kubernetes.name" : "the lease's name";
     }
 
-    private static Duration possible(Duration timeout) {
-        return timeout.compareTo(SHORTEST_TIMEOUT) < 0 ? SHORTEST_TIMEOUT : timeout;
+    private static Duration atLeastMinimum(Duration timeout) {
+        return timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout;
     }
 
     @Override

@@ -1,9 +1,9 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.file;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.FileStores;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
@@ -11,35 +11,25 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The directories that the properties name. An application that is taken for the only instance, and names none, keeps
- * everything in memory.
- */
-final class FileBackEnd implements StoreBackEnd {
-    private static final Logger LOG = LoggerFactory.getLogger(FileBackEnd.class);
+/** Creates stores in the configured directories. With {@code lease.store=none} and no directory, it creates them in memory. */
+public final class FileStoreFactory implements StoreFactory {
+    private static final Logger LOG = LoggerFactory.getLogger(FileStoreFactory.class);
 
-    private final LeaseProperties properties;
-    private final LeaseSpec only;
+    private final FileSettings files;
 
-    /**
-     * The directories of all leases.
-     *
-     * @param only the lease, if {@code lease.leases} names none
-     */
-    FileBackEnd(LeaseProperties properties, LeaseSpec only) {
-        this.properties = properties;
-        this.only = only;
+    public FileStoreFactory(FileSettings files) {
+        this.files = files;
     }
 
     @Override
-    public Store store() {
-        return Store.FILE;
+    public String name() {
+        return "file";
     }
 
     @Override
     public LeaseStore leaseStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
-        if (properties.store() == Store.NONE && !paths.isLeaseSet()) {
+        if (files.singleInstance() && !paths.isLeaseSet()) {
             return MemoryStores.lease();
         }
         return open(paths.leaseProperty(), () -> FileStores.lease(paths.lease(), settings.name(), options(paths)));
@@ -48,7 +38,7 @@ final class FileBackEnd implements StoreBackEnd {
     @Override
     public StateStore stateStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
-        if (properties.store() == Store.NONE && !paths.isStateSet()) {
+        if (files.singleInstance() && !paths.isStateSet()) {
             if (!paths.isOfInstance()) {
                 LOG.warn(
                         "Lease {}: no directory is set, so its state is kept in memory and lost with this process",
@@ -59,25 +49,18 @@ final class FileBackEnd implements StoreBackEnd {
         return open(paths.stateProperty(), () -> FileStores.state(paths.state(), settings.name(), options(paths)));
     }
 
-    /** The leases behind partitions have a number after the name, and so have their directories. */
+    /** The leases behind partitions and {@code lease.spread} have a numeric suffix, and so do their directories. */
     private LeasePaths paths(LeaseSettings settings) {
         String name = settings.name();
         int dash = Math.max(0, name.lastIndexOf('-'));
-        String shared = name.substring(0, dash);
-        if (properties.isPartitioned(shared)) {
-            return new LeasePaths(LeaseSpec.named(properties, shared), name.substring(dash));
-        }
-        if (properties.leases().isEmpty() && shared.equals(only.name())) {
-            return new LeasePaths(only, name.substring(dash));
-        }
-        return new LeasePaths(
-                new LeaseSpec(properties, name, properties.leases().get(name)), "");
+        String base = name.substring(0, dash);
+        boolean numbered =
+                files.partitioned().contains(base) || (files.leases().isEmpty() && base.equals(files.defaultName()));
+        return numbered ? new LeasePaths(files, base, name.substring(dash)) : new LeasePaths(files, name, "");
     }
 
     private FileStores.Options options(LeasePaths paths) {
-        return new FileStores.Options(
-                properties.file().create() || paths.isOfInstance(),
-                properties.file().groupAccess());
+        return new FileStores.Options(files.create() || paths.isOfInstance(), files.groupAccess());
     }
 
     private static <T> T open(String property, Supplier<T> store) {

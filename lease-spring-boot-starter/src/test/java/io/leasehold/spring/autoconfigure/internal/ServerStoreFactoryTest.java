@@ -1,4 +1,4 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseConfigurationException;
@@ -21,22 +20,22 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** When the stores on a server are looked at. */
-class ServerBackEndTest {
+class ServerStoreFactoryTest {
     private final AtomicBoolean down = new AtomicBoolean();
     private final LeaseSettings settings = LeaseSettings.builder("orders").build();
-    private final ServerBackEnd stores = new ServerBackEnd() {
+    private final ServerStoreFactory stores = new ServerStoreFactory() {
         @Override
-        public Store store() {
-            return Store.KUBERNETES;
+        public String name() {
+            return "kubernetes";
         }
 
         @Override
-        ConditionalLeaseStore newLeaseStore(LeaseSettings of) {
+        protected ConditionalLeaseStore newLeaseStore(LeaseSettings of) {
             return new Unsuitable();
         }
 
         @Override
-        StateStore newStateStore(LeaseSettings of) {
+        protected StateStore newStateStore(LeaseSettings of) {
             return MemoryStores.state();
         }
     };

@@ -1,43 +1,45 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.redis;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.redis.RedisStores;
-import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Leases and states in the application's Redis. Those with the same time-out share two connections of their own. */
-final class RedisBackEnd extends ServerBackEnd {
-    private final LeaseRedisProperties properties;
-    private final Supplier<LeaseRedisAddress> address;
+/** Creates stores in the application's Redis. Stores with the same timeout share two dedicated connections. */
+public final class RedisStoreFactory extends ServerStoreFactory {
+    private final String prefix;
+    private final Supplier<LettuceConnectionFactory> connectionFactory;
     private final Map<RedisStores.Options, RedisStores> stores = new ConcurrentHashMap<>();
 
-    RedisBackEnd(LeaseRedisProperties properties, Supplier<LeaseRedisAddress> address) {
-        this.properties = properties;
-        this.address = address;
+    /** Resolves the connection factory only when a store is created. */
+    public RedisStoreFactory(String prefix, Supplier<LettuceConnectionFactory> connectionFactory) {
+        this.prefix = prefix;
+        this.connectionFactory = connectionFactory;
     }
 
     @Override
-    public Store store() {
-        return Store.REDIS;
+    public String name() {
+        return "redis";
     }
 
     @Override
-    LeaseStore newLeaseStore(LeaseSettings settings) {
+    protected LeaseStore newLeaseStore(LeaseSettings settings) {
         return stores(settings).lease(settings.name());
     }
 
     @Override
-    StateStore newStateStore(LeaseSettings settings) {
+    protected StateStore newStateStore(LeaseSettings settings) {
         return stores(settings).state(settings.name());
     }
 
     private RedisStores stores(LeaseSettings settings) {
-        String prefix = properties.keyPrefix();
+
         if (prefix.contains("{") || prefix.contains("}")) {
             throw new LeaseConfigurationException(
                     "lease.redis.key-prefix is '" + prefix + "', and it must not have braces.",
@@ -45,7 +47,7 @@ final class RedisBackEnd extends ServerBackEnd {
         }
         return stores.computeIfAbsent(
                 new RedisStores.Options(prefix, timeout(settings)),
-                options -> address.get().stores(options));
+                options -> new LeaseRedisAddress(connectionFactory.get()).stores(options));
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.store.LeaseConfigurationException;
@@ -30,8 +30,6 @@ final class StartupChecks {
     private volatile boolean closed;
 
     /**
-     * Creates the checks.
-     *
      * @param timeout how long {@link #run} may delay the start
      * @param retries runs each task after a delay
      */
@@ -45,8 +43,8 @@ final class StartupChecks {
         try {
             BoundedCall.run(() -> runAll(checks, passed), timeout, call -> call.cancel(true));
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof LeaseConfigurationException unsuitable) {
-                throw unsuitable;
+            if (e.getCause() instanceof LeaseConfigurationException misconfigured) {
+                throw misconfigured;
             }
             LOG.warn(NOT_YET, e.getCause());
         } catch (TimeoutException e) {

@@ -1,4 +1,4 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.jdbc;
 
 import io.leasehold.internal.DatabaseProduct;
 import io.leasehold.store.LeaseConfigurationException;

@@ -1,8 +1,8 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.Workers;
-import io.leasehold.spring.autoconfigure.StartupChecks.Check;
+import io.leasehold.spring.autoconfigure.internal.StartupChecks.Check;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
@@ -13,43 +13,43 @@ import java.util.concurrent.TimeUnit;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
-/** Leases and states on a server. Their {@link StartupChecks} run once all beans exist. */
-abstract class ServerBackEnd implements StoreBackEnd, SmartInitializingSingleton, DisposableBean {
-    private static final Duration LONGEST_CALL = Duration.ofSeconds(10);
-    private static final Duration LONGEST_CHECK = Duration.ofSeconds(5);
+/** Creates stores on a server. Their {@link StartupChecks} run once all beans exist. */
+public abstract class ServerStoreFactory implements StoreFactory, SmartInitializingSingleton, DisposableBean {
+    private static final Duration MAX_CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
     private static final long RETRY_DELAY_S = 2;
 
     private final StartupChecks startupChecks = new StartupChecks(
-            LONGEST_CHECK, CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS, Workers.SHARED));
+            CHECK_TIMEOUT, CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS, Workers.SHARED));
     private boolean instantiated;
     private final List<Check> checks = new ArrayList<>();
 
-    abstract LeaseStore newLeaseStore(LeaseSettings settings);
+    protected abstract LeaseStore newLeaseStore(LeaseSettings settings);
 
-    abstract StateStore newStateStore(LeaseSettings settings);
+    protected abstract StateStore newStateStore(LeaseSettings settings);
 
     @Override
     public final LeaseStore leaseStore(LeaseSettings settings) {
         LeaseStore store = newLeaseStore(settings);
-        checkInTime(store::check);
+        scheduleCheck(store::check);
         return store;
     }
 
     @Override
     public final StateStore stateStore(LeaseSettings settings) {
         StateStore store = newStateStore(settings);
-        checkInTime(store::check);
+        scheduleCheck(store::check);
         return store;
     }
 
-    /** How long a call may take: one that hangs leaves room for another before the next renew, and holds up no commit long. */
-    static Duration timeout(LeaseSettings settings) {
+    /** The timeout of a call. A call that hangs leaves time for a retry before the next renew, and doesn't delay a commit long. */
+    protected static Duration timeout(LeaseSettings settings) {
         Duration half = settings.renewInterval().dividedBy(2);
-        return half.compareTo(LONGEST_CALL) > 0 ? LONGEST_CALL : half;
+        return half.compareTo(MAX_CALL_TIMEOUT) > 0 ? MAX_CALL_TIMEOUT : half;
     }
 
-    /** Now where the beans are there already, as with lazy initialization. */
-    private void checkInTime(Check check) {
+    /** Runs the check at once if all singletons exist, as with lazy initialization. */
+    private void scheduleCheck(Check check) {
         synchronized (checks) {
             if (!instantiated) {
                 checks.add(check);

@@ -1,6 +1,5 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.file;
 
-import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -8,61 +7,59 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The directories that the properties name for one lease. */
+/** Resolves the directories of one lease and of its state. */
 final class LeasePaths {
-    /** What may become the name of a directory as it is. */
+    /** The lease names that are safe as directory names. */
     private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
 
-    /** Below the directory of the only lease, which may hold nothing but hidden files before it is used. */
+    /** A hidden name, because it is inside the only lease's directory. Before its first use, that may contain only hidden files. */
     private static final String INSTANCE = ".instance";
 
-    private final LeaseSpec spec;
+    private final FileSettings files;
+    private final String name;
+    private final FileSettings.Directories own;
     private final String suffix;
 
-    /**
-     * The directories of one lease.
-     *
-     * @param suffix follows the lease's name in the name of its directory; usually empty
-     */
-    LeasePaths(LeaseSpec spec, String suffix) {
-        this.spec = spec;
+    /** @param suffix follows the lease's name in the name of its directory; usually empty */
+    LeasePaths(FileSettings files, String name, String suffix) {
+        this.files = files;
+        this.name = name;
+        this.own = files.leases().getOrDefault(name, FileSettings.Directories.UNSET);
         this.suffix = suffix;
     }
 
-    /** Whether this is for a lease by which the instances know each other, below the directory of the only lease. */
+    /** Whether this is one of the leases that {@code lease.spread} uses to track the instances. */
     boolean isOfInstance() {
-        return !suffix.isEmpty() && spec.own() == null;
+        return !suffix.isEmpty() && !files.leases().containsKey(name);
     }
 
-    /** False where the lease is kept elsewhere, whatever its directory may be set to. */
+    /** False if the lease is kept on a server, even if a directory is set. */
     boolean isLeaseSet() {
-        Store store = spec.properties().store();
-        return (store == Store.FILE || store == Store.NONE) && (ownLease() != null || sharedLease() != null);
+        return files.leaseInFiles() && (own.lease() != null || files.shared().lease() != null);
     }
 
     boolean isStateSet() {
-        return isLeaseSet() || ownState() != null || sharedState() != null;
+        return isLeaseSet() || own.state() != null || files.shared().state() != null;
     }
 
     /** The property that the lease's directory comes from. */
     String leaseProperty() {
-        return ownLease() != null ? spec.own("file.path") : "lease.file.path";
+        return own.lease() != null ? ownProperty("file.path") : "lease.file.path";
     }
 
     /** The property that the state's directory comes from. */
     String stateProperty() {
-        if (ownState() != null) {
-            return spec.own("state.path");
+        if (own.state() != null) {
+            return ownProperty("state.path");
         }
-        return sharedState() != null ? "lease.state.path" : leaseProperty();
+        return files.shared().state() != null ? "lease.state.path" : leaseProperty();
     }
 
     Path lease() {
-        String own = ownLease();
-        if (own != null) {
-            return ownDirectory(leaseProperty(), own);
+        if (own.lease() != null) {
+            return ownDirectory(leaseProperty(), own.lease());
         }
-        String shared = sharedLease();
+        String shared = files.shared().lease();
         if (shared == null) {
             throw new LeaseConfigurationException(
                     "lease.file.path is not set: the lease is to be kept in files, and there is no directory for them.",
@@ -71,13 +68,13 @@ final class LeasePaths {
         return inherited(leaseProperty(), shared);
     }
 
-    /** The directory of the state, which is not that of the lease. */
+    /** The state's directory, which must differ from the lease's. */
     Path state() {
-        String own = ownState();
-        String shared = sharedState();
+
+        String shared = files.shared().state();
         Path state;
-        if (own != null) {
-            state = ownDirectory(stateProperty(), own);
+        if (own.state() != null) {
+            state = ownDirectory(stateProperty(), own.state());
         } else if (shared != null) {
             state = inherited(stateProperty(), shared);
         } else if (isLeaseSet()) {
@@ -95,19 +92,19 @@ final class LeasePaths {
         return state;
     }
 
-    /** With links resolved, as far as the path exists. */
-    static Path real(Path path) {
+    /** Resolves links in the part of the path that exists. */
+    private static Path real(Path path) {
         Path absolute = path.toAbsolutePath().normalize();
-        for (Path there = absolute; there != null; there = there.getParent()) {
-            Path real = realOrNull(there);
+        for (Path ancestor = absolute; ancestor != null; ancestor = ancestor.getParent()) {
+            Path real = realOrNull(ancestor);
             if (real != null) {
-                return real.resolve(there.relativize(absolute)).normalize();
+                return real.resolve(ancestor.relativize(absolute)).normalize();
             }
         }
         return absolute;
     }
 
-    /** Null where it does not exist yet, or cannot be looked at: the store itself will tell. */
+    /** Null if the path doesn't exist yet or can't be read. The store reports that itself. */
     private static @Nullable Path realOrNull(Path path) {
         try {
             return path.toRealPath();
@@ -116,17 +113,16 @@ final class LeasePaths {
         }
     }
 
-    /** What all leases share is the parent of what one of several has. */
+    /** With several leases, each gets a subdirectory of the shared directory. */
     private Path inherited(String property, String shared) {
         Path path = parse(property, shared);
-        String name = spec.name();
-        if (spec.properties().leases().isEmpty() || name == null) {
+        if (files.leases().isEmpty()) {
             return suffix.isEmpty() ? path : path.resolve(INSTANCE + suffix);
         }
         if (!PLAIN.matcher(name).matches()) {
-            String remedy = spec.own() == null
+            String remedy = !files.leases().containsKey(name)
                     ? "Set lease.name, and use"
-                    : "Set " + spec.own(property.substring("lease.".length())) + ", or use";
+                    : "Set " + ownProperty(property.substring("lease.".length())) + ", or use";
             throw new LeaseConfigurationException(
                     "The lease '" + name + "' has no directory: its name cannot be that of one below " + property + ".",
                     remedy + " only letters, digits, '.', '_' and '-' in the name.");
@@ -134,29 +130,13 @@ final class LeasePaths {
         return path.resolve(name + suffix);
     }
 
-    private Path ownDirectory(String property, String own) {
-        Path path = parse(property, own);
+    private Path ownDirectory(String property, String value) {
+        Path path = parse(property, value);
         return suffix.isEmpty() ? path : path.resolveSibling(path.getFileName() + suffix);
     }
 
-    private @Nullable String ownLease() {
-        return spec.own() == null ? null : orNull(spec.own().file().path());
-    }
-
-    private @Nullable String ownState() {
-        return spec.own() == null ? null : orNull(spec.own().state().path());
-    }
-
-    private @Nullable String sharedLease() {
-        return orNull(spec.properties().file().path());
-    }
-
-    private @Nullable String sharedState() {
-        return orNull(spec.properties().state().path());
-    }
-
-    private static @Nullable String orNull(@Nullable String path) {
-        return path == null || path.isBlank() ? null : path;
+    private String ownProperty(String setting) {
+        return "lease.leases." + name + "." + setting;
     }
 
     private static Path parse(String property, String path) {

@@ -1,4 +1,4 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.redis;
 
 import io.leasehold.redis.RedisStores;
 import io.leasehold.store.LeaseConfigurationException;
@@ -21,7 +21,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 
-/** Where an application's connection factory connects to, and with what; the lease connects there on its own. */
+/** Copies the address and the credentials of the application's connection factory, so that the lease can open its own connections. */
 final class LeaseRedisAddress {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseRedisAddress.class);
     private static final String URI_FIELD = "redisURI";
@@ -41,23 +41,23 @@ final class LeaseRedisAddress {
         this.client = factory.getClientConfiguration();
     }
 
-    /** With the application's TLS, sockets and names, and with threads of its own. */
+    /** The stores use the application's TLS, socket and DNS settings, but their own threads. */
     RedisStores stores(RedisStores.Options options) {
-        AbstractRedisClient applications = factory.getNativeClient();
-        if (applications == null) {
+        AbstractRedisClient nativeClient = factory.getNativeClient();
+        if (nativeClient == null) {
             throw new LeaseConfigurationException(
                     "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory has not been started.",
                     "Let it start with the context, which is what it does unless early startup is turned off.");
         }
         RedisURI uri = uri();
         if (isDefault(uri)) {
-            requireDefaultAddress(applications);
+            requireDefaultAddress(nativeClient);
         }
-        ClientResources resources = applications.getResources();
+        ClientResources resources = nativeClient.getResources();
         return RedisStores.to(
                 uri,
                 options,
-                applications.getOptions(),
+                nativeClient.getOptions(),
                 ClientResources.builder()
                         .socketAddressResolver(resources.socketAddressResolver())
                         .addressResolverGroup(resources.addressResolverGroup())
@@ -69,8 +69,9 @@ final class LeaseRedisAddress {
     }
 
     /**
-     * The factory's getters return the default address for a configuration that they don't expose. Only the client knows better,
-     * and it has no getter. Its address is not used instead, because running instances may hold the lease at the default one.
+     * The factory's getters return the default address for a configuration that they don't expose. Only the client has the real
+     * address, and it has no getter. That address isn't used instead, because running instances may hold the lease at the
+     * default one.
      */
     private static void requireDefaultAddress(AbstractRedisClient client) {
         DirectFieldAccessor fields = new DirectFieldAccessor(client);
@@ -104,7 +105,7 @@ final class LeaseRedisAddress {
         secure(uri);
         uri.setDatabase(factory.getDatabase());
         if (sentinels != null) {
-            client.getRedisCredentialsProviderFactory().ifPresent(made -> provide(uri, sentinels, made));
+            client.getRedisCredentialsProviderFactory().ifPresent(credentials -> provide(uri, sentinels, credentials));
         }
         return uri;
     }
@@ -118,10 +119,10 @@ final class LeaseRedisAddress {
 
     private void authenticate(
             RedisURI uri, RedisConfiguration configuration, @Nullable String user, RedisPassword password) {
-        RedisCredentialsProviderFactory made =
+        RedisCredentialsProviderFactory credentials =
                 client.getRedisCredentialsProviderFactory().orElse(null);
-        if (made != null) {
-            RedisCredentialsProvider provider = made.createCredentialsProvider(configuration);
+        if (credentials != null) {
+            RedisCredentialsProvider provider = credentials.createCredentialsProvider(configuration);
             if (provider != null) {
                 uri.setCredentialsProvider(provider);
             }
@@ -131,12 +132,12 @@ final class LeaseRedisAddress {
     }
 
     private static void provide(
-            RedisURI uri, RedisSentinelConfiguration sentinels, RedisCredentialsProviderFactory made) {
-        RedisCredentialsProvider provider = made.createCredentialsProvider(sentinels);
+            RedisURI uri, RedisSentinelConfiguration sentinels, RedisCredentialsProviderFactory credentials) {
+        RedisCredentialsProvider provider = credentials.createCredentialsProvider(sentinels);
         if (provider != null) {
             uri.setCredentialsProvider(provider);
         }
-        RedisCredentialsProvider ofSentinels = made.createSentinelCredentialsProvider(sentinels);
+        RedisCredentialsProvider ofSentinels = credentials.createSentinelCredentialsProvider(sentinels);
         if (ofSentinels != null) {
             uri.getSentinels().forEach(sentinel -> sentinel.setCredentialsProvider(ofSentinels));
         }

@@ -1,4 +1,4 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.jdbc;
 
 import java.sql.Connection;
 import java.sql.ResultSet;

@@ -1,8 +1,8 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.jdbc;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.jdbc.JdbcStores;
-import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
@@ -10,33 +10,37 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
-/** Tables of the application's database. */
-final class JdbcBackEnd extends ServerBackEnd {
-    private final LeaseJdbcProperties properties;
+/** Creates stores in tables of the application's database. */
+public final class JdbcStoreFactory extends ServerStoreFactory {
+    private final String table;
+    private final String stateTable;
+    private final boolean notices;
     private final DataSource dataSource;
     private final LeakDetectionWarning leakDetection;
     private final Map<JdbcStores.Options, JdbcStores> stores = new ConcurrentHashMap<>();
 
-    JdbcBackEnd(LeaseJdbcProperties properties, DataSource dataSource) {
-        this.properties = properties;
+    public JdbcStoreFactory(DataSource dataSource, String table, String stateTable, boolean notices) {
+        this.table = table;
+        this.stateTable = stateTable;
+        this.notices = notices;
         this.dataSource = dataSource;
         this.leakDetection = new LeakDetectionWarning(dataSource);
     }
 
     @Override
-    public Store store() {
-        return Store.JDBC;
+    public String name() {
+        return "jdbc";
     }
 
     @Override
-    LeaseStore newLeaseStore(LeaseSettings settings) {
+    protected LeaseStore newLeaseStore(LeaseSettings settings) {
         // JdbcStores exchanges its connection after twice the timeout.
         leakDetection.check(timeout(settings).multipliedBy(2));
         return stores(settings).lease(settings.name());
     }
 
     @Override
-    StateStore newStateStore(LeaseSettings settings) {
+    protected StateStore newStateStore(LeaseSettings settings) {
         return stores(settings).state(settings.name());
     }
 
@@ -46,15 +50,11 @@ final class JdbcBackEnd extends ServerBackEnd {
 
     private JdbcStores.Options options(LeaseSettings settings) {
         try {
-            return new JdbcStores.Options(
-                    properties.table(),
-                    properties.stateTable(),
-                    timeout(settings).plusMillis(1),
-                    properties.notices());
+            return new JdbcStores.Options(table, stateTable, timeout(settings).plusMillis(1), notices);
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
-                    "lease.jdbc.table is '" + properties.table() + "' and lease.jdbc.state-table is '"
-                            + properties.stateTable() + "': " + e.getMessage() + ".",
+                    "lease.jdbc.table is '" + table + "' and lease.jdbc.state-table is '" + stateTable + "': "
+                            + e.getMessage() + ".",
                     "Set them to two plain names, such as lease and lease_state.",
                     e);
         }

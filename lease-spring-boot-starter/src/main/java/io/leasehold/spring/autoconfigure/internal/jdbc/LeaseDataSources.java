@@ -1,17 +1,18 @@
-package io.leasehold.spring.autoconfigure;
+package io.leasehold.spring.autoconfigure.internal.jdbc;
 
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 
-/** The application's DataSource that the lease is to use. */
-final class LeaseDataSources {
+/** Finds the application's DataSource for the lease. */
+public final class LeaseDataSources {
     private LeaseDataSources() {}
 
-    static DataSource find(LeaseJdbcProperties properties, ListableBeanFactory beans) {
-        String name = properties.dataSource();
+    /** Returns the bean that {@code lease.jdbc.data-source} names, or else the only or primary one. */
+    public static DataSource find(@Nullable String name, ListableBeanFactory beans) {
         List<String> names = List.of(beans.getBeanNamesForType(DataSource.class));
         if (name != null) {
             try {
