@@ -4,7 +4,7 @@ import io.leasehold.spring.ListenerContainer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
-/** Gives this package access to a {@link ListenerContainer}. The methods of the same names there are protected, and describe them. */
+/** Gives this package access to the protected methods of a {@link ListenerContainer}, which documents them. */
 public interface ContainerAdapter {
     String name();
 

@@ -1,8 +1,8 @@
 /**
  * Implements {@link io.leasehold.spring.LeaderOnly}. Not for applications: it can change in any release.
  *
- * <p>{@code LeaderOnlyRegistry} finds the annotated methods and the containers that call them. {@code LeaderOnlyAdvice} checks
- * the lease before each call.
+ * <p>{@code LeaderOnlyRegistry} finds the annotated methods, and {@code MessageSources} finds the containers that call them.
+ * {@code LeaderOnlyAdvice} checks the lease before each call.
  */
 @NullMarked
 package io.leasehold.spring.internal.leaderonly;

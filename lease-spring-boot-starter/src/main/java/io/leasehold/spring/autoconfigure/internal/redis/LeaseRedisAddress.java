@@ -21,7 +21,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 
-/** Copies the address and the credentials of the application's connection factory, so that the lease can open its own connections. */
+/** Copies the address and the credentials of the application's connection factory, for the lease's own connections. */
 final class LeaseRedisAddress {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseRedisAddress.class);
     private static final String URI_FIELD = "redisURI";

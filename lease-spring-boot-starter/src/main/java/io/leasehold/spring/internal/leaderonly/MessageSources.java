@@ -1,0 +1,190 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.HandlerSources;
+import io.leasehold.spring.internal.HandlerSources.Handler;
+import io.leasehold.store.LeaseConfigurationException;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/** Finds the containers that deliver messages to {@link LeaderOnly} methods, and so have to follow a lease. Thread-safe. */
+@SuppressWarnings("deprecation")
+final class MessageSources {
+    private static final Logger LOG = LoggerFactory.getLogger(MessageSources.class);
+
+    record AnnotatedBean(String name, Class<?> type) {}
+
+    /** A container's name, and the lease that an annotation names for it. */
+    record Follower(String container, String lease) {}
+
+    private final ConfigurableListableBeanFactory beans;
+    private final EmbeddedValueResolver values;
+    private final Map<LeaderOnlyMethod, String> methods;
+    private final boolean inChild;
+    private final Set<LeaderOnlyMethod> handlers = ConcurrentHashMap.newKeySet();
+    private final Set<Follower> followers = ConcurrentHashMap.newKeySet();
+    private volatile boolean started;
+
+    /** @param methods a live view of the advised methods, with the lease that each names */
+    MessageSources(ConfigurableListableBeanFactory beans, Map<LeaderOnlyMethod, String> methods) {
+        this.beans = beans;
+        this.values = new EmbeddedValueResolver(beans);
+        this.methods = methods;
+        this.inChild = ContextHierarchy.inheritsLeases(beans);
+    }
+
+    /** Whether the leases belong to a parent context, which controls only its own containers. */
+    boolean isInChild() {
+        return inChild;
+    }
+
+    Set<Follower> followers() {
+        return followers;
+    }
+
+    boolean deliverTo(LeaderOnlyMethod method) {
+        return handlers.contains(method);
+    }
+
+    /** Adds the containers of the listener annotations on a method or a class. */
+    void addListeners(AnnotatedElement element, String lease) {
+        follow(ListenerAnnotations.requireIds(element, values), lease);
+    }
+
+    /** Finds the sources of a bean that is created after the start. */
+    void findIfLate(AnnotatedBean bean) {
+        if (started) {
+            findSources(bean, true);
+        }
+    }
+
+    /** See {@link LeaderOnlyRegistry#findSources}. */
+    void findAll(Set<AnnotatedBean> annotatedBeans, boolean withFactoryMethods, boolean complete) {
+        if (started) {
+            return;
+        }
+        if (withFactoryMethods) {
+            Stream.of(beans.getBeanDefinitionNames()).forEach(name -> findSourcesOfFactoryMethod(name, complete));
+        }
+        annotatedBeans.forEach(bean -> findSources(bean, complete));
+        started = complete;
+    }
+
+    private void findSources(AnnotatedBean bean, boolean complete) {
+        List<LeaderOnlyMethod> all = LeaderOnlyMethod.allOf(bean.type());
+        for (LeaderOnlyMethod method : all) {
+            String lease = methods.get(method);
+            if (lease != null && followSources(bean, method, lease)) {
+                handlers.add(method);
+            } else if (lease != null && complete) {
+                method.requireSkippable();
+            }
+        }
+        LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(bean.type(), LeaderOnly.class);
+        if (ofType != null) {
+            findSourcesOfClass(bean, all, ofType.value(), complete);
+        }
+    }
+
+    /** The handlers of an annotated class aren't advised and skip nothing. A missing source is an error only without other work. */
+    private void findSourcesOfClass(AnnotatedBean bean, List<LeaderOnlyMethod> all, String lease, boolean complete) {
+        boolean hasOtherWork = !ListenerAnnotations.on(bean.type()).isEmpty()
+                || all.stream().anyMatch(method -> method.annotation() != null);
+        boolean effective = hasOtherWork;
+        for (LeaderOnlyMethod method : all) {
+            try {
+                effective |= method.annotation() == null
+                        && ListenerAnnotations.mayHandleMessages(method.method())
+                        && followSources(bean, method, lease);
+            } catch (LeaseConfigurationException e) {
+                if (!hasOtherWork) {
+                    throw e;
+                }
+                if (complete) {
+                    LOG.warn(
+                            "{} runs on every instance, although its class is @LeaderOnly. {}", method, e.getMessage());
+                }
+            }
+        }
+        if (complete && !effective) {
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + bean.type().getName()
+                            + " has no effect: the class has no listener method and no" + " @Scheduled method.",
+                    "Annotate the methods that only the leader is to run.");
+        }
+    }
+
+    private void findSourcesOfFactoryMethod(String name, boolean complete) {
+        Method factory = beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
+                ? definition.getResolvedFactoryMethod()
+                : null;
+        LeaderOnly annotation =
+                factory == null ? null : AnnotatedElementUtils.findMergedAnnotation(factory, LeaderOnly.class);
+        if (factory == null || annotation == null) {
+            return;
+        }
+        Handler handler = new Handler(name, factory.getDeclaringClass(), factory, true);
+        if (!follow(sourcesOf(handler), annotation.value()) && complete) {
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + handler + " has no effect: no known source delivers messages to the bean '"
+                            + name + "'.",
+                    "Remove the annotation. Name the listener container in lease.listeners, or annotate the methods of the bean.");
+        }
+    }
+
+    private boolean followSources(AnnotatedBean bean, LeaderOnlyMethod method, String lease) {
+        return follow(
+                ListenerAnnotations.isCalledByListenerOf(method.type(), method.method())
+                        ? ListenerAnnotations.requireIds(method.type(), values)
+                        : sourcesOf(new Handler(bean.name(), method.type(), method.method(), false)),
+                lease);
+    }
+
+    private List<String> sourcesOf(Handler handler) {
+        if (inChild) {
+            if (handler.isFactory() || ListenerAnnotations.needsSource(handler.type(), handler.method())) {
+                throw refusedInChild(handler.toString());
+            }
+            return List.of();
+        }
+        return beans.getBeanProvider(HandlerSources.class)
+                .orderedStream()
+                .flatMap(sources -> sources.of(handler).stream())
+                .toList();
+    }
+
+    private static UnsuitableListenerException refusedInChild(String listener) {
+        return new UnsuitableListenerException(
+                "The @LeaderOnly listener '" + listener
+                        + "' is in a child context, and the source of its messages can't follow a lease of the parent context.",
+                "Move the listener to the parent context, or exclude LeaseAutoConfiguration from the parent.");
+    }
+
+    /** Returns whether there is any container. */
+    private boolean follow(List<String> containers, String lease) {
+        for (String container : containers) {
+            if (inChild) {
+                throw refusedInChild(container);
+            }
+            if (followers.add(new Follower(container, lease)) && started) {
+                LOG.warn(
+                        "The bean of the @LeaderOnly listener '{}' is created after the start, so its container can consume"
+                                + " on a standby for about a second. Make the bean a singleton that isn't lazy",
+                        container);
+            }
+        }
+        return !containers.isEmpty();
+    }
+}
