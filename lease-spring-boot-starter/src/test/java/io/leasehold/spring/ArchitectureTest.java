@@ -33,6 +33,40 @@ class ArchitectureTest {
             slices().matching("io.leasehold.spring.(**)").should().beFreeOfCycles();
 
     @ArchTest
+    static final ArchRule theTopPackageShowsOnlyTheApi = classes()
+            .that()
+            .resideInAPackage("io.leasehold.spring")
+            .and()
+            .areTopLevelClasses()
+            .and()
+            .doNotHaveSimpleName("package-info")
+            .should()
+            .bePublic();
+
+    @ArchTest
+    static final ArchRule theInternalsKnowNoTechnologyAndNoAutoConfiguration = noClasses()
+            .that()
+            .resideInAPackage("io.leasehold.spring.internal..")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching("io\\.leasehold\\.spring\\.(?!internal\\.)[a-z]+\\..*");
+
+    @ArchTest
+    static final ArchRule theStoresDoNotKnowEachOther = slices().matching(
+                    "io.leasehold.spring.autoconfigure.internal.(*)..")
+            .should()
+            .notDependOnEachOther();
+
+    @ArchTest
+    static final ArchRule transactionsDoNotKnowThePostProcessor = noClasses()
+            .that()
+            .resideInAPackage("..spring.transaction")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching(".*\\.(LeaderOnlyPostProcessor|internal\\.leaderonly\\..*)")
+            .because("LeaderContext has the work that a thread is doing");
+
+    @ArchTest
     static final ArchRule onlyTheMetricsKnowMeters = noClasses()
             .that()
             .resideOutsideOfPackage("..spring.metrics")
@@ -101,7 +135,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyItsPackageAndItsStoresKnowRedis = onlyKnows(
-            "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|RedisBackEnd)",
+            "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|internal\\.redis\\.)",
             "org.springframework.data.redis..",
             "io.lettuce..",
             "io.leasehold.redis..");

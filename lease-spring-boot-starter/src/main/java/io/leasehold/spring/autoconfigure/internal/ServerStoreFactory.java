@@ -1,0 +1,74 @@
+package io.leasehold.spring.autoconfigure.internal;
+
+import io.leasehold.LeaseSettings;
+import io.leasehold.internal.Workers;
+import io.leasehold.spring.autoconfigure.internal.StartupChecks.Check;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+
+/** Creates stores on a server. Their {@link StartupChecks} run once all beans exist. */
+public abstract class ServerStoreFactory implements StoreFactory, SmartInitializingSingleton, DisposableBean {
+    private static final Duration MAX_CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
+    private static final long RETRY_DELAY_S = 2;
+
+    private final StartupChecks startupChecks = new StartupChecks(
+            CHECK_TIMEOUT, CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS, Workers.SHARED));
+    private boolean instantiated;
+    private final List<Check> checks = new ArrayList<>();
+
+    protected abstract LeaseStore newLeaseStore(LeaseSettings settings);
+
+    protected abstract StateStore newStateStore(LeaseSettings settings);
+
+    @Override
+    public final LeaseStore leaseStore(LeaseSettings settings) {
+        LeaseStore store = newLeaseStore(settings);
+        scheduleCheck(store::check);
+        return store;
+    }
+
+    @Override
+    public final StateStore stateStore(LeaseSettings settings) {
+        StateStore store = newStateStore(settings);
+        scheduleCheck(store::check);
+        return store;
+    }
+
+    /** The timeout of a call. A call that hangs leaves time for a retry before the next renew, and doesn't delay a commit long. */
+    protected static Duration timeout(LeaseSettings settings) {
+        Duration half = settings.renewInterval().dividedBy(2);
+        return half.compareTo(MAX_CALL_TIMEOUT) > 0 ? MAX_CALL_TIMEOUT : half;
+    }
+
+    /** Runs the check at once if all singletons exist, as with lazy initialization. */
+    private void scheduleCheck(Check check) {
+        synchronized (checks) {
+            if (!instantiated) {
+                checks.add(check);
+                return;
+            }
+        }
+        startupChecks.run(List.of(check));
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        synchronized (checks) {
+            instantiated = true;
+        }
+        startupChecks.run(checks);
+    }
+
+    @Override
+    public void destroy() {
+        startupChecks.close();
+    }
+}

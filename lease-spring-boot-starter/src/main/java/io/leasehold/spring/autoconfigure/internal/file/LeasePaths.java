@@ -1,0 +1,150 @@
+package io.leasehold.spring.autoconfigure.internal.file;
+
+import io.leasehold.store.LeaseConfigurationException;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves the directories of one lease and of its state. */
+final class LeasePaths {
+    /** The lease names that are safe as directory names. */
+    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
+
+    /** A hidden name, because it is inside the only lease's directory. Before its first use, that may contain only hidden files. */
+    private static final String INSTANCE = ".instance";
+
+    private final FileSettings files;
+    private final String name;
+    private final FileSettings.Directories own;
+    private final String suffix;
+
+    /** @param suffix follows the lease's name in the name of its directory; usually empty */
+    LeasePaths(FileSettings files, String name, String suffix) {
+        this.files = files;
+        this.name = name;
+        this.own = files.leases().getOrDefault(name, FileSettings.Directories.UNSET);
+        this.suffix = suffix;
+    }
+
+    /** Whether this is one of the leases that {@code lease.spread} uses to track the instances. */
+    boolean isOfInstance() {
+        return !suffix.isEmpty() && !files.leases().containsKey(name);
+    }
+
+    /** False if the lease is kept on a server, even if a directory is set. */
+    boolean isLeaseSet() {
+        return files.leaseInFiles() && (own.lease() != null || files.shared().lease() != null);
+    }
+
+    boolean isStateSet() {
+        return isLeaseSet() || own.state() != null || files.shared().state() != null;
+    }
+
+    /** The property that the lease's directory comes from. */
+    String leaseProperty() {
+        return own.lease() != null ? ownProperty("file.path") : "lease.file.path";
+    }
+
+    /** The property that the state's directory comes from. */
+    String stateProperty() {
+        if (own.state() != null) {
+            return ownProperty("state.path");
+        }
+        return files.shared().state() != null ? "lease.state.path" : leaseProperty();
+    }
+
+    Path lease() {
+        if (own.lease() != null) {
+            return ownDirectory(leaseProperty(), own.lease());
+        }
+        String shared = files.shared().lease();
+        if (shared == null) {
+            throw new LeaseConfigurationException(
+                    "lease.file.path is not set: the lease is to be kept in files, and there is no directory for them.",
+                    "Set lease.file.path to a directory on a file system that all instances share.");
+        }
+        return inherited(leaseProperty(), shared);
+    }
+
+    /** The state's directory, which must differ from the lease's. */
+    Path state() {
+
+        String shared = files.shared().state();
+        Path state;
+        if (own.state() != null) {
+            state = ownDirectory(stateProperty(), own.state());
+        } else if (shared != null) {
+            state = inherited(stateProperty(), shared);
+        } else if (isLeaseSet()) {
+            return lease().resolve("state");
+        } else {
+            throw new LeaseConfigurationException(
+                    "lease.state.path is not set: the state is to be kept in files, and there is no directory for them.",
+                    "Set lease.state.path to a directory on a file system that all instances share.");
+        }
+        if (isLeaseSet() && real(state).equals(real(lease()))) {
+            throw new LeaseConfigurationException(
+                    stateProperty() + " and " + leaseProperty() + " are one directory, " + real(state) + ".",
+                    "Set " + stateProperty() + " to a directory of its own, or leave it out.");
+        }
+        return state;
+    }
+
+    /** Resolves links in the part of the path that exists. */
+    private static Path real(Path path) {
+        Path absolute = path.toAbsolutePath().normalize();
+        for (Path ancestor = absolute; ancestor != null; ancestor = ancestor.getParent()) {
+            Path real = realOrNull(ancestor);
+            if (real != null) {
+                return real.resolve(ancestor.relativize(absolute)).normalize();
+            }
+        }
+        return absolute;
+    }
+
+    /** Null if the path doesn't exist yet or can't be read. The store reports that itself. */
+    private static @Nullable Path realOrNull(Path path) {
+        try {
+            return path.toRealPath();
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    /** With several leases, each gets a subdirectory of the shared directory. */
+    private Path inherited(String property, String shared) {
+        Path path = parse(property, shared);
+        if (files.leases().isEmpty()) {
+            return suffix.isEmpty() ? path : path.resolve(INSTANCE + suffix);
+        }
+        if (!PLAIN.matcher(name).matches()) {
+            String remedy = !files.leases().containsKey(name)
+                    ? "Set lease.name, and use"
+                    : "Set " + ownProperty(property.substring("lease.".length())) + ", or use";
+            throw new LeaseConfigurationException(
+                    "The lease '" + name + "' has no directory: its name cannot be that of one below " + property + ".",
+                    remedy + " only letters, digits, '.', '_' and '-' in the name.");
+        }
+        return path.resolve(name + suffix);
+    }
+
+    private Path ownDirectory(String property, String value) {
+        Path path = parse(property, value);
+        return suffix.isEmpty() ? path : path.resolveSibling(path.getFileName() + suffix);
+    }
+
+    private String ownProperty(String setting) {
+        return "lease.leases." + name + "." + setting;
+    }
+
+    private static Path parse(String property, String path) {
+        try {
+            return Path.of(path);
+        } catch (InvalidPathException e) {
+            throw new LeaseConfigurationException(
+                    property + " is not a path: " + e.getReason() + ".", "Set it to the path of a directory.");
+        }
+    }
+}

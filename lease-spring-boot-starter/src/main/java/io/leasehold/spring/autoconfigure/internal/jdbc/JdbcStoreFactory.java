@@ -1,0 +1,62 @@
+package io.leasehold.spring.autoconfigure.internal.jdbc;
+
+import io.leasehold.LeaseSettings;
+import io.leasehold.jdbc.JdbcStores;
+import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseStore;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+
+/** Creates stores in tables of the application's database. */
+public final class JdbcStoreFactory extends ServerStoreFactory {
+    private final String table;
+    private final String stateTable;
+    private final boolean notices;
+    private final DataSource dataSource;
+    private final LeakDetectionWarning leakDetection;
+    private final Map<JdbcStores.Options, JdbcStores> stores = new ConcurrentHashMap<>();
+
+    public JdbcStoreFactory(DataSource dataSource, String table, String stateTable, boolean notices) {
+        this.table = table;
+        this.stateTable = stateTable;
+        this.notices = notices;
+        this.dataSource = dataSource;
+        this.leakDetection = new LeakDetectionWarning(dataSource);
+    }
+
+    @Override
+    public String name() {
+        return "jdbc";
+    }
+
+    @Override
+    protected LeaseStore newLeaseStore(LeaseSettings settings) {
+        // JdbcStores exchanges its connection after twice the timeout.
+        leakDetection.check(timeout(settings).multipliedBy(2));
+        return stores(settings).lease(settings.name());
+    }
+
+    @Override
+    protected StateStore newStateStore(LeaseSettings settings) {
+        return stores(settings).state(settings.name());
+    }
+
+    private JdbcStores stores(LeaseSettings settings) {
+        return stores.computeIfAbsent(options(settings), options -> new JdbcStores(dataSource, options));
+    }
+
+    private JdbcStores.Options options(LeaseSettings settings) {
+        try {
+            return new JdbcStores.Options(table, stateTable, timeout(settings).plusMillis(1), notices);
+        } catch (IllegalArgumentException e) {
+            throw new LeaseConfigurationException(
+                    "lease.jdbc.table is '" + table + "' and lease.jdbc.state-table is '" + stateTable + "': "
+                            + e.getMessage() + ".",
+                    "Set them to two plain names, such as lease and lease_state.",
+                    e);
+        }
+    }
+}

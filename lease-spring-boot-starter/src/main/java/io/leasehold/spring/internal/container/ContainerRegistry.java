@@ -1,0 +1,297 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.partition.Partitions;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.NamedListeners;
+import io.leasehold.spring.internal.TestSlice;
+import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
+import io.leasehold.store.LeaseConfigurationException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.Ordered;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
+
+/**
+ * Finds the containers of each lease: those that {@code lease.listeners} names, and those of {@link LeaderOnly} listeners. It runs
+ * in the first phase, to hold them back before the context can start them. Thread-safe.
+ *
+ * <p>While it runs, it polls for new containers about once a second. Its threads also keep the process alive, because an
+ * application whose containers are all held back may have no other thread that does.
+ */
+@SuppressWarnings("deprecation")
+public final class ContainerRegistry
+        implements SmartLifecycle,
+                SmartInitializingSingleton,
+                ApplicationListener<ApplicationContextEvent>,
+                Ordered,
+                NamedListeners {
+    /** Runs before scheduled methods, which start on the same context event. */
+    public static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ContainerRegistry.class);
+    private static final Duration MAX_POLL_INTERVAL = Duration.ofSeconds(1);
+
+    private final ApplicationContext context;
+    private final LeaderOnlyRegistry leaderOnly;
+    private final Supplier<List<ManagedLease>> leases;
+    private final ObjectProvider<ListenerSource> sources;
+    private final Function<ListenerContainer, ContainerAdapter> adapters;
+    private @Nullable List<ListenerSource> known;
+    private @Nullable ThreadPoolTaskScheduler scheduler;
+    private boolean failing;
+    private Duration electionTimeout = Duration.ofSeconds(3);
+
+    /** Resolves the leases and the sources only when all singletons exist. */
+    public ContainerRegistry(
+            ApplicationContext context,
+            LeaderOnlyRegistry leaderOnly,
+            Supplier<List<ManagedLease>> leases,
+            ObjectProvider<ListenerSource> sources,
+            Function<ListenerContainer, ContainerAdapter> adapters) {
+        this.context = context;
+        this.leaderOnly = leaderOnly;
+        this.leases = leases;
+        this.sources = sources;
+        this.adapters = adapters;
+    }
+
+    /** Sets how long the start of the context waits for the election. */
+    public void setElectionTimeout(Duration timeout) {
+        electionTimeout = timeout;
+    }
+
+    /** Holds back the containers that already exist, because some of them start in the first phase too. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        ContextHierarchy.checkAncestors(context);
+        leaderOnly.findSources(false);
+        find(false);
+        leases.get().forEach(lease -> lease.group().holdBack());
+    }
+
+    @Override
+    public int getOrder() {
+        return ORDER;
+    }
+
+    /** The context has to wait for this listener. */
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationContextEvent event) {
+        if (!event.getApplicationContext().equals(context)) {
+            if (event instanceof ContextRefreshedEvent) {
+                ContextHierarchy.checkChild(event.getApplicationContext());
+            }
+            return;
+        }
+        if (event instanceof ContextClosedEvent) {
+            closeLeases();
+        } else if (ManagedLease.isStart(event)) {
+            awaitElection();
+        }
+    }
+
+    /**
+     * Begins to close all leases, and waits until their containers have begun to stop. The context would stop the containers next,
+     * and a container reports the end of its work only to the caller that stopped it.
+     */
+    private void closeLeases() {
+        List<ManagedLease> leases = this.leases.get();
+        for (ManagedLease lease : leases) {
+            Future<Void> unused = lease.closeAsync();
+        }
+        leases.forEach(ManagedLease::awaitStopping);
+    }
+
+    /**
+     * Lets an instance that can lead at once do so before the application's first work. Otherwise every instance would skip
+     * one-time work that needs the lease.
+     */
+    private void awaitElection() {
+        Map<String, BooleanSupplier> undecided = new TreeMap<>();
+        leases.get().forEach(lease -> undecided.put(lease.name(), lease::isUndecided));
+        context.getBeanProvider(Partitions.class)
+                .forEach(partitions -> undecided.put(partitions.name(), () -> isUndecided(partitions.status())));
+        Waits.pollWhile(() -> undecided.values().stream().anyMatch(BooleanSupplier::getAsBoolean), electionTimeout);
+        undecided.values().removeIf(election -> !election.getAsBoolean());
+        for (String name : undecided.keySet()) {
+            LOG.warn(
+                    "Lease {}: the first election didn't finish within {} s. The application starts anyway, and skips"
+                            + " the work that needs the lease until it holds it",
+                    name,
+                    electionTimeout.toSeconds());
+        }
+    }
+
+    /** Until this instance has joined, the status can show a predecessor. Transfers from running instances aren't awaited. */
+    private static boolean isUndecided(Partitions.Status status) {
+        boolean joining = status.share() == 0 && status.instances().size() <= status.total();
+        boolean alone = status.share() == status.total();
+        return status.failure() == null && status.held() < status.total() && (joining || alone || status.free() > 0);
+    }
+
+    /** Before everything else, so that no container has been started yet. */
+    @Override
+    public int getPhase() {
+        return Integer.MIN_VALUE;
+    }
+
+    /**
+     * Holds the containers back.
+     *
+     * @throws LeaseConfigurationException if a name matches nothing, or a bean would start by itself
+     */
+    @Override
+    public synchronized void start() {
+        leaderOnly.findSources(true);
+        boolean isSlice = context.getBeanNamesForType(TestSlice.class, false, false).length > 0;
+        Set<String> everywhere = find(!isSlice);
+        List<ManagedLease> leases = this.leases.get();
+        leases.forEach(lease -> lease.group().holdBack());
+        leases.forEach(ContainerRegistry::requireHeldBack);
+        if (scheduler == null) {
+            logSummary(leases, everywhere);
+            scheduler = startPolling(leases);
+        }
+    }
+
+    /** Stops polling. {@link ManagedLease} has already stopped the containers. */
+    @Override
+    public synchronized void stop() {
+        if (scheduler != null) {
+            scheduler.shutdown();
+            scheduler = null;
+        }
+    }
+
+    @Override
+    public synchronized boolean isRunning() {
+        return scheduler != null;
+    }
+
+    private ThreadPoolTaskScheduler startPolling(List<ManagedLease> leases) {
+        ThreadPoolTaskScheduler threads = new ThreadPoolTaskScheduler();
+        threads.setThreadNamePrefix("lease-watch-");
+        threads.setPoolSize(2);
+        threads.initialize();
+        Duration interval = leases.stream()
+                .map(lease -> lease.lease().settings().renewInterval())
+                .filter(renew -> renew.compareTo(MAX_POLL_INTERVAL) < 0)
+                .min(Duration::compareTo)
+                .orElse(MAX_POLL_INTERVAL);
+        List<Future<?>> unused = List.of(
+                threads.scheduleWithFixedDelay(() -> leases.forEach(ManagedLease::poll), interval),
+                threads.scheduleWithFixedDelay(() -> poll(leases), interval));
+        return threads;
+    }
+
+    private void poll(List<ManagedLease> leases) {
+        try {
+            find(false);
+            failing = false;
+        } catch (RuntimeException e) {
+            if (!failing) {
+                LOG.warn("Can't look for new listener containers; retrying", e);
+            }
+            failing = true;
+        }
+        leases.forEach(lease -> lease.group().reconcile());
+    }
+
+    /**
+     * Adds new containers to the groups of their leases.
+     *
+     * @param complete whether every named container has to exist
+     * @return the names of the containers that follow no lease
+     */
+    private synchronized Set<String> find(boolean complete) {
+        if (known == null) {
+            known = sources.orderedStream().toList();
+        }
+        ContainerAssignment assignment = new ContainerAssignment(context, known, adapters);
+        List<ManagedLease> leases = this.leases.get();
+        for (ManagedLease lease : leases) {
+            assignment.assign(lease, lease.listenerNames());
+            assignment.assign(lease, leaderOnly.listenersOf(lease.group().admission()));
+        }
+        leases.forEach(assignment::assignAvailable);
+        assignment.apply(complete);
+        return assignment.unassigned();
+    }
+
+    @Override
+    public List<String> namedFor(String name) {
+        return leases.get().stream()
+                .filter(lease -> name.isEmpty() || lease.name().equals(name))
+                .flatMap(lease -> lease.listenerNames().stream())
+                .toList();
+    }
+
+    private static void requireHeldBack(ManagedLease lease) {
+        for (ManagedContainer container : lease.group().containers()) {
+            if (container.startsByItself()) {
+                throw new UnsuitableListenerException(
+                        "'" + container.name() + "' is to follow the lease, but starts by itself.",
+                        "Let its isAutoStartup() return false, or take it out of lease.listeners.");
+            }
+        }
+    }
+
+    private void logSummary(List<ManagedLease> leases, Set<String> everywhere) {
+        Set<String> others = new TreeSet<>(everywhere);
+        if (context.getBeanNamesForType(ScheduledTaskHolder.class, false, false).length > 0) {
+            others.addAll(leaderOnly.scheduledEverywhere());
+        }
+        List<String> leaderOnlyWork = new ArrayList<>();
+        for (ManagedLease lease : leases) {
+            Set<String> work = new TreeSet<>(leaderOnly.methodsOf(lease.group().admission()));
+            lease.group().containers().forEach(container -> work.add(container.name()));
+            if (!work.isEmpty()) {
+                leaderOnlyWork.add("the leader of " + lease.name() + " runs " + work);
+            }
+        }
+        if (leases.isEmpty()) {
+            LOG.info("Every instance runs everything, and works on its share of the partitions");
+        } else if (leaderOnlyWork.isEmpty()) {
+            LOG.info(
+                    "Nothing follows a lease: every instance runs everything{}. To run something on the leader only,"
+                            + " annotate its method with @LeaderOnly or name its listener container in lease.listeners",
+                    others.isEmpty() ? "" : ", including " + others);
+        } else {
+            LOG.info(
+                    "Only {}{}",
+                    String.join(", only ", leaderOnlyWork),
+                    others.isEmpty() ? "" : "; every instance runs " + others);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.spring.internal.Waits;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Queues the starts and stops of one container, and runs them on a worker thread. A start waits until the previous stop has
+ * finished. Thread-safe.
+ */
+final class ManagedContainer {
+    private static final Logger LOG = LoggerFactory.getLogger(ManagedContainer.class);
+
+    private final ContainerAdapter container;
+    private final Executor workers;
+    private volatile CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> currentStop = CompletableFuture.completedFuture(null);
+    private boolean stopping;
+
+    ManagedContainer(ContainerAdapter container, Executor workers) {
+        this.container = container;
+        this.workers = workers;
+    }
+
+    String name() {
+        return container.name();
+    }
+
+    boolean isSameAs(ContainerAdapter other) {
+        return container.lifecycle() == other.lifecycle();
+    }
+
+    void holdBack() {
+        container.holdBack();
+    }
+
+    boolean startsByItself() {
+        return container.startsByItself();
+    }
+
+    boolean isRunning() {
+        return container.isRunning();
+    }
+
+    @Nullable
+    String failure() {
+        return container.failure();
+    }
+
+    int inFlight() {
+        return container.inFlight();
+    }
+
+    /** Queues a start. The start is skipped if it is no longer wanted when its turn comes. */
+    synchronized CompletableFuture<Void> start(BooleanSupplier wanted) {
+        stopping = false;
+        last = then(() -> {
+            if (wanted.getAsBoolean() && !container.isRunning()) {
+                container.start();
+            }
+            return CompletableFuture.completedFuture(null);
+        });
+        return last;
+    }
+
+    /** Queues a stop, unless one is in progress. */
+    synchronized void stop() {
+        if (stopping && !last.isDone()) {
+            if (currentStop.isDone() || !container.isRunning()) {
+                return;
+            }
+            // Other code has restarted the container, so the callback of the previous stop may never come.
+            currentStop.complete(null);
+        }
+        stopping = true;
+        last = then(this::stopNow);
+    }
+
+    /** Waits until the container has stopped and handles no message. */
+    void awaitQuiet() {
+        last.handle((done, failure) -> null).join();
+        container.awaitQuiet();
+        // Other code may have restarted the container. It is stopped again, but that stop doesn't notify this thread.
+        Waits.pollWhile(() -> !isQuiet(), Waits.NO_TIMEOUT);
+    }
+
+    /** Whether the container has stopped, handles no message, and has no queued start or stop. */
+    synchronized boolean isQuiet() {
+        return last.isDone() && !container.isRunning() && container.inFlight() == 0;
+    }
+
+    /** Whether a stop or a message is unfinished. Doesn't call the container, which might block. */
+    boolean isStopping() {
+        return !last.isDone() || container.gate().messages().count() > 0;
+    }
+
+    private CompletableFuture<Void> stopNow() {
+        CompletableFuture<Void> stopped = new CompletableFuture<>();
+        // Not every container calls back if it has already stopped.
+        if (!container.isRunning()) {
+            stopped.complete(null);
+            return stopped;
+        }
+        synchronized (this) {
+            currentStop = stopped;
+        }
+        try {
+            container.stop(() -> stopped.complete(null));
+        } catch (RuntimeException e) {
+            LOG.warn("Listener {} could not be stopped; retrying", container.name(), e);
+            stopped.complete(null);
+        }
+        return stopped;
+    }
+
+    private CompletableFuture<Void> then(Supplier<CompletionStage<Void>> next) {
+        return last.handle((done, failure) -> null).thenComposeAsync(ignored -> next.get(), workers);
+    }
+}

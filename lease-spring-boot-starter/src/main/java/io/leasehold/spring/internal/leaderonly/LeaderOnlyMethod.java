@@ -1,0 +1,165 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.UnsuitableListenerException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.util.ClassUtils;
+
+/** A method of a bean, and what {@link LeaderOnly} requires of it. Beans of several classes can inherit the same method. */
+@SuppressWarnings("deprecation")
+public record LeaderOnlyMethod(Class<?> type, Method method) {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyMethod.class);
+
+    /** Methods that are called before the proxy exists, or that bypass it. */
+    private static final List<String> CALLBACKS =
+            List.of("jakarta.annotation.PostConstruct", "jakarta.annotation.PreDestroy");
+
+    public LeaderOnlyMethod {
+        type = ClassUtils.getUserClass(type);
+    }
+
+    /** All methods of a class, annotated or not. */
+    public static List<LeaderOnlyMethod> allOf(Class<?> type) {
+        return MethodIntrospector.selectMethods(type, (Method method) -> !method.isSynthetic()).stream()
+                .map(method -> new LeaderOnlyMethod(type, method))
+                .toList();
+    }
+
+    /** Whether the annotation affects the class only if its bean is post-processed. */
+    static boolean needsPostProcessing(Class<?> type) {
+        return AnnotatedElementUtils.hasAnnotation(type, LeaderOnly.class)
+                || allOf(type).stream().anyMatch(LeaderOnlyMethod::isAdvised);
+    }
+
+    /** The method's annotation. The annotation of its class applies to listeners and scheduled methods only. */
+    public @Nullable LeaderOnly annotation() {
+        LeaderOnly own = AnnotatedElementUtils.findMergedAnnotation(method, LeaderOnly.class);
+        if (own != null) {
+            return own;
+        }
+        LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class);
+        return ofType != null
+                        && (isScheduled()
+                                || isListener()
+                                || annotations().isPresent(ListenerAnnotations.REDIS_LISTENER))
+                ? ofType
+                : null;
+    }
+
+    public boolean isListener() {
+        return !ListenerAnnotations.on(method).isEmpty();
+    }
+
+    boolean isAsync() {
+        return annotations().isPresent(Async.class) || AnnotatedElementUtils.hasAnnotation(type, Async.class);
+    }
+
+    boolean isScheduled() {
+        return annotations().isPresent(Scheduled.class);
+    }
+
+    /** Whether each call is checked. For listeners and {@code @Bean} methods, only the container is controlled. */
+    boolean isAdvised() {
+        return annotation() != null && !isListener() && !annotations().isPresent(Bean.class);
+    }
+
+    void requireAdvisable() {
+        boolean isForeign = (method.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) == 0
+                && !method.getDeclaringClass().getPackageName().equals(type.getPackageName());
+        if (isForeign
+                || (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0
+                || Modifier.isFinal(type.getModifiers())) {
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + this
+                            + " has no effect: Spring can't intercept a method that is private, static or final, that is in a"
+                            + " final class, or that is package-private and inherited from another package.",
+                    "Make the class and the method non-final, and the method protected or public.");
+        }
+        MergedAnnotations annotations = annotations();
+        if (CALLBACKS.stream().anyMatch(annotations::isPresent)
+                || isCallback(InitializingBean.class, "afterPropertiesSet")
+                || isCallback(DisposableBean.class, "destroy")) {
+            throw refusedCallback();
+        }
+        if (annotations.stream(Scheduled.class).anyMatch(LeaderOnlyMethod::runsOnce)) {
+            LOG.warn(
+                    "The @LeaderOnly method {} is scheduled to run once after the start, and is skipped if another instance"
+                            + " leads then. Listen to the event LeadershipAcquired instead, or give @Scheduled a fixed delay,"
+                            + " a fixed rate or a cron expression",
+                    this);
+        }
+    }
+
+    /** Refuses the init and destroy methods that a bean definition names, and {@link AutoCloseable#close()}. */
+    void requireNoCallbackOf(RootBeanDefinition definition) {
+        boolean isNamed = Stream.of(definition.getInitMethodNames(), definition.getDestroyMethodNames())
+                .filter(Objects::nonNull)
+                .flatMap(Stream::of)
+                .anyMatch(name -> isCallback(type, name));
+        String destroy = definition.getDestroyMethodName();
+        boolean infers = definition.isSingleton()
+                && !DisposableBean.class.isAssignableFrom(type)
+                && (destroy == null || destroy.equals(AbstractBeanDefinition.INFER_METHOD));
+        if (isNamed || (infers && isCallback(AutoCloseable.class, "close"))) {
+            throw refusedCallback();
+        }
+    }
+
+    private boolean isCallback(Class<?> owner, String name) {
+        return owner.isAssignableFrom(type) && method.getName().equals(name) && method.getParameterCount() == 0;
+    }
+
+    private UnsuitableListenerException refusedCallback() {
+        return new UnsuitableListenerException(
+                "@LeaderOnly on " + this
+                        + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
+                "Listen to the events LeadershipAcquired and LeadershipLost instead.");
+    }
+
+    void requireSkippable() {
+        if (method.getReturnType() != void.class && method.getReturnType() != Optional.class) {
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + this + ", which returns "
+                            + method.getReturnType().getSimpleName() + ": a skipped call has nothing to return.",
+                    "Let it return nothing, or an Optional.");
+        }
+    }
+
+    private static boolean runsOnce(MergedAnnotation<Scheduled> scheduled) {
+        return Stream.of("cron", "fixedDelay", "fixedDelayString", "fixedRate", "fixedRateString")
+                .allMatch(scheduled::hasDefaultValue);
+    }
+
+    private MergedAnnotations annotations() {
+        return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
+    }
+
+    String shortName() {
+        return ClassUtils.getShortName(type) + "." + method.getName();
+    }
+
+    @Override
+    public String toString() {
+        return type.getName() + "." + method.getName();
+    }
+}

@@ -1,0 +1,187 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.AsyncListeners;
+import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
+import io.leasehold.spring.internal.leaderonly.MessageSources.Follower;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.env.Environment;
+
+/** The {@link LeaderOnly} methods of an application context, and the containers that deliver messages to them. Thread-safe. */
+public final class LeaderOnlyRegistry {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyRegistry.class);
+
+    private final ConfigurableListableBeanFactory beans;
+    private final LeaseResolver leases;
+    private final MessageSources sources;
+    private final boolean interceptsMethods;
+
+    private final Map<Class<?>, Boolean> isAnnotated = new ConcurrentHashMap<>();
+    private final Set<AnnotatedBean> annotatedBeans = ConcurrentHashMap.newKeySet();
+    private final Map<LeaderOnlyMethod, String> methods = new ConcurrentHashMap<>();
+
+    private final Set<LeaderOnlyMethod> scheduledEverywhere = ConcurrentHashMap.newKeySet();
+
+    public LeaderOnlyRegistry(ConfigurableListableBeanFactory beans, LeaseResolver leases) {
+        this.beans = beans;
+        this.leases = leases;
+        this.sources = new MessageSources(beans, methods);
+        String environment = ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME;
+        this.interceptsMethods = !beans.containsBean(environment)
+                || Binder.get(beans.getBean(environment, Environment.class))
+                        .bind("lease.leader-only.enabled", Boolean.class)
+                        .orElse(true);
+    }
+
+    public boolean interceptsMethods() {
+        return interceptsMethods;
+    }
+
+    public Stream<Object> annotatedSingletons() {
+        return annotatedBeans.stream().flatMap(bean -> Stream.ofNullable(beans.getSingleton(bean.name())));
+    }
+
+    /** The names of the containers that follow a lease because of an annotation. */
+    public List<String> listenersOf(Admission lease) {
+        return sources.followers().stream()
+                .filter(follower -> lease.equals(leaseOf(follower)))
+                .map(Follower::container)
+                .toList();
+    }
+
+    /** The names of the advised methods that follow a lease. */
+    public List<String> methodsOf(Admission lease) {
+        return methods.keySet().stream()
+                .filter(method -> lease.equals(leases.resolve(method)))
+                .map(LeaderOnlyMethod::shortName)
+                .toList();
+    }
+
+    /** The names of the scheduled methods without {@link LeaderOnly}. */
+    public List<String> scheduledEverywhere() {
+        return scheduledEverywhere.stream().map(LeaderOnlyMethod::shortName).toList();
+    }
+
+    private Admission leaseOf(Follower follower) {
+        return leases.resolve("the listener '" + follower.container() + "'", follower.lease());
+    }
+
+    /** Checks that every named lease exists. To be called once all singletons exist. */
+    public void validate() {
+        methods.keySet().forEach(leases::resolve);
+        sources.followers().forEach(this::leaseOf);
+        if (sources.isInChild()) {
+            findSources(true);
+        }
+        if (interceptsMethods) {
+            warnOfUnprocessedBeans();
+        }
+    }
+
+    /** Whether a container delivers messages to the method, so that a call must not be skipped. */
+    boolean handlesMessages(LeaderOnlyMethod method) {
+        return sources.deliverTo(method);
+    }
+
+    /** Registers a bean that is being created, and returns whether it is annotated. */
+    public boolean add(String name, Class<?> type) {
+        if (!AnnotationUtils.isCandidateClass(type, LeaderOnly.class)) {
+            return false;
+        }
+        // Not computeIfAbsent: an expression in a listener's id can create further beans.
+        Boolean annotated = isAnnotated.get(type);
+        if (annotated == null) {
+            annotated = scan(type);
+            isAnnotated.put(type, annotated);
+        }
+        AnnotatedBean bean = new AnnotatedBean(name, type);
+        if (annotated && !annotatedBeans.contains(bean)) {
+            if (beans.containsBeanDefinition(name)
+                    && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition) {
+                LeaderOnlyMethod.allOf(type).stream()
+                        .filter(methods::containsKey)
+                        .forEach(method -> method.requireNoCallbackOf(definition));
+            }
+            sources.findIfLate(bean);
+            annotatedBeans.add(bean);
+        }
+        return annotated;
+    }
+
+    /** Finds annotated singletons that bypassed the post-processor. They aren't refused, because mocks in tests do that too. */
+    private void warnOfUnprocessedBeans() {
+        Set<String> processed = annotatedBeans.stream().map(AnnotatedBean::name).collect(Collectors.toSet());
+        for (String name : beans.getSingletonNames()) {
+            Object bean = beans.getSingleton(name);
+            if (bean != null
+                    && !processed.contains(name)
+                    && !LeaderOnlyAdvice.isGuarded(bean)
+                    && needsPostProcessing(AopUtils.getTargetClass(bean))) {
+                LOG.warn(
+                        "@LeaderOnly has no effect on the bean '{}', so its methods run on every instance. Spring can't"
+                                + " proxy a bean that a BeanPostProcessor needs, or an object that was registered as an"
+                                + " instance. Inject it into the post-processor with @Lazy, or declare it with @Bean",
+                        name);
+            }
+        }
+    }
+
+    private boolean needsPostProcessing(Class<?> type) {
+        try {
+            return isAnnotated.getOrDefault(type, true) && LeaderOnlyMethod.needsPostProcessing(type);
+        } catch (IllegalStateException | LinkageError unloadable) {
+            // The class needs a missing library.
+            return false;
+        }
+    }
+
+    /**
+     * Finds the containers that deliver messages to the annotated methods.
+     *
+     * @param complete whether all containers exist, so that an annotation without effect is an error
+     */
+    public void findSources(boolean complete) {
+        sources.findAll(annotatedBeans, interceptsMethods, complete);
+    }
+
+    /** Returns whether the class or one of its methods is annotated. */
+    private boolean scan(Class<?> type) {
+        LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class);
+        if (ofType != null) {
+            sources.addListeners(type, ofType.value());
+        }
+        boolean annotated = ofType != null;
+        for (LeaderOnlyMethod method : LeaderOnlyMethod.allOf(type)) {
+            LeaderOnly annotation = method.annotation();
+            if (annotation != null) {
+                annotated = true;
+                sources.addListeners(method.method(), annotation.value());
+                if (method.isListener() && method.isAsync()) {
+                    AsyncListeners.warn(method.toString());
+                }
+            }
+            if (annotation != null && interceptsMethods && method.isAdvised()) {
+                method.requireAdvisable();
+                methods.put(method, annotation.value());
+            } else if (method.isScheduled()) {
+                scheduledEverywhere.add(method);
+            }
+        }
+        return annotated;
+    }
+}

@@ -1,0 +1,112 @@
+package io.leasehold.spring.internal.container;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.LeaseListener;
+import io.leasehold.LeaseSettings;
+import io.leasehold.SurrenderReason;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.FakeContainer;
+import io.leasehold.spring.Internals;
+import io.leasehold.spring.LeaderLifecycleTest;
+import io.leasehold.spring.ListenerContainer;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.support.GenericApplicationContext;
+
+/** Work is let in only between the begin of a term's work and the moment when all of it has been seen to end. */
+class AdmissionTest {
+    private final LeaderLease lease = new LeaderLease(LeaderLifecycleTest.SETTINGS, MemoryStores.lease(), null);
+    private final GenericApplicationContext context = new GenericApplicationContext();
+    private final ContainerGroup listeners = new ContainerGroup(lease, 1, Runnable::run);
+
+    @BeforeEach
+    void lead() {
+        context.refresh();
+        lease.start();
+        await().until(lease::isHeld);
+    }
+
+    @AfterEach
+    void close() {
+        lease.close();
+        context.close();
+    }
+
+    @Test
+    void nothingIsLetInBeforeTheWorkOfATermBegins() {
+        assertThat(listeners.admission().beginCall()).isFalse();
+
+        listeners.beginTerm(lease.current().orElseThrow());
+        assertThat(listeners.admission().beginCall()).isTrue();
+        listeners.admission().endCall();
+    }
+
+    @Test
+    void whatAMessageCallsIsPartOfItsWork() {
+        CountDownLatch stopped = new CountDownLatch(1);
+        LeaderLease draining = new LeaderLease(
+                LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build(), MemoryStores.lease(), null);
+        draining.addListener(new LeaseListener() {
+            @Override
+            public void onAcquired(Lease begun) {}
+
+            @Override
+            public void onSurrendered(Lease ended, SurrenderReason reason) {
+                await().until(() -> stopped.getCount() == 0);
+            }
+        });
+        draining.start();
+        await().until(draining::isHeld);
+        Lease term = draining.current().orElseThrow();
+        ContainerGroup followers = new ContainerGroup(draining, 1, Runnable::run);
+        followers.beginTerm(term);
+        ListenerContainer container = new ListenerContainer("orders", new FakeContainer("orders"));
+        Internals.adapterOf(container).gate().join(followers);
+
+        container.enter();
+        draining.stepDown();
+        assertThat(followers.admission().beginRequiredCall()).isTrue();
+        followers.admission().endCall();
+        container.leave();
+        assertThat(followers.admission().beginCall()).isFalse();
+        stopped.countDown();
+        draining.close();
+    }
+
+    @Test
+    void nobodyWaitsForTheMessagesOfAContainerThatWasStartedAgain() {
+        FakeContainer started = new FakeContainer("orders");
+        ListenerContainer container = new ListenerContainer("orders", started) {
+            @Override
+            protected void stop(Runnable whenStopped) {
+                awaitQuiet();
+                whenStopped.run();
+            }
+        };
+        container.enter();
+        started.start();
+        AtomicBoolean stopped = new AtomicBoolean();
+        Internals.adapterOf(container).stop(() -> stopped.set(true));
+        assertThat(stopped).isTrue();
+    }
+
+    @Test
+    void nothingIsLetInOnceAllWorkHasBeenSeenToEnd() {
+        Lease term = lease.current().orElseThrow();
+        listeners.beginTerm(term);
+        listeners.beginStop();
+        listeners.awaitStopped();
+
+        assertThat(term.isSurrendering()).isFalse();
+        assertThat(listeners.admission().beginCall()).isFalse();
+        assertThat(listeners.status().inFlight()).isZero();
+    }
+}
