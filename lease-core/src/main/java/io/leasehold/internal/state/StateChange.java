@@ -1,6 +1,5 @@
 package io.leasehold.internal.state;
 
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -17,8 +16,7 @@ record StateChange(Map<String, String> entries, Set<String> removals, boolean re
             }
         }
         entries.forEach((key, value) -> {
-            if (!StandardCharsets.UTF_8.newEncoder().canEncode(key)
-                    || !StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
+            if (hasUnpairedSurrogate(key) || hasUnpairedSurrogate(value)) {
                 throw new IllegalArgumentException("A key or value holds an unpaired surrogate and has no UTF-8 form");
             }
         });
@@ -26,6 +24,17 @@ record StateChange(Map<String, String> entries, Set<String> removals, boolean re
 
     StateChange(Map<String, String> entries, Set<String> removals) {
         this(entries, removals, false);
+    }
+
+    /** A {@code CharsetEncoder} would copy the text, and a change is checked at each stage of its route. */
+    private static boolean hasUnpairedSurrogate(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (Character.isSurrogate(c) && (++i == text.length() || !Character.isSurrogatePair(c, text.charAt(i)))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     boolean isEmpty() {
