@@ -47,6 +47,9 @@ class OrderWorker implements LeaseListener {
             while (!term.isSurrendering()) {
                 long last = term.state().get("last").map(Long::parseLong).orElse(0L);
                 for (Order order : feed.ordersAfter(last)) {
+                    if (term.isSurrendering()) {
+                        return;
+                    }
                     orders.process(order.text());
                     term.state().commit("last", Long.toString(order.number()));
                 }
