@@ -191,7 +191,8 @@ public final class LeaderLease implements AutoCloseable {
 
     /**
      * Steps down if this process leads, and returns at once. The listeners stop, and then the lease is released. This
-     * process contends again after a ttl, or as soon as another instance has led.
+     * process contends again after a ttl, or as soon as another instance has led. With {@link
+     * #letOthersGoFirst}, it waits only one renew interval.
      */
     public void stepDown() {
         ElectionRunner now = runner;

@@ -1,26 +1,27 @@
 package io.leasehold;
 
 /**
- * The work that follows the lease. Each listener is called in strict pairs, {@code onAcquired} and then {@code
- * onSurrendered}, one call at a time, on a thread of its own that never renews the lease: one that hangs holds up neither
- * the lease nor other listeners. A term that ends before a listener could be told of it is not told at all.
+ * Starts and stops the leader's work. A listener is called in strict pairs, {@code onAcquired} and then {@code
+ * onSurrendered}, one call at a time. If a term ends before {@code onAcquired} could be called, neither method is
+ * called.
  *
- * <p>While a listener has not returned from {@link #onSurrendered}, this process does not contend again.
+ * <p>The calls run on worker threads, so a slow listener delays neither renewals nor other listeners. Until every
+ * listener has returned from {@link #onSurrendered}, this process doesn't release the lease or contend again.
  */
 public interface LeaseListener {
 
     /**
-     * This process leads: start the work. An exception makes it surrender, with reason {@link
-     * SurrenderReason#LISTENER_FAILED}; {@link #onSurrendered} is called all the same.
+     * Starts the work. After an exception, the leader steps down with {@link SurrenderReason#LISTENER_FAILED}, and
+     * {@link #onSurrendered} is still called.
      *
      * @param lease the term that has begun
      */
     void onAcquired(Lease lease);
 
     /**
-     * A surrender has begun: stop the work, and return when it has stopped. The lease is given to another before its
-     * deadline only if every listener has returned normally by then; otherwise the term runs out. {@link Lease#isHeld()}
-     * stays true meanwhile, unless the reason is that the term is over already.
+     * Stops the work, and returns when it has stopped. The lease is released only if every listener returns normally
+     * before the deadline; otherwise it expires. {@link Lease#isHeld()} stays true meanwhile, unless the term has
+     * already ended.
      *
      * @param lease the term that ends
      * @param reason why it ends

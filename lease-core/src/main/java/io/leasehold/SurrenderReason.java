@@ -6,17 +6,17 @@ public enum SurrenderReason {
     STEPPED_DOWN,
     /** {@link LeaderLease#close()} was called. */
     CLOSED,
-    /** Another holds a higher epoch, or has written into this one. */
+    /** Another instance holds a higher epoch, or has overwritten this term's record. */
     SUPERSEDED,
-    /** No renew was confirmed by the drain point. */
+    /** No renewal was confirmed by the drain point. */
     UNCONFIRMED,
     /** The deadline passed before anything else could end the term: a freeze, a suspend, a clock set forward. */
     EXPIRED,
     /** The state store refused a commit because a higher epoch was opened there. */
     FENCED,
-    /** Somebody who does not lead changed the state. The next term begins with the changed state. */
+    /** The state was replaced, was edited externally, or has lost writes. The next term begins with the changed state. */
     STATE_CHANGED,
-    /** It could not be found out whether a transaction with a commit of the state had been committed. */
+    /** It is unknown whether a transaction that wrote the state has committed. */
     COMMIT_UNKNOWN,
     /** A listener threw when the lease was acquired. */
     LISTENER_FAILED,

@@ -169,8 +169,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private boolean update(Session session, StateRecord expected, StateRecord next) throws SQLException {
         boolean sameTerm = expected.sameTerm(next);
-        String turn = TransactionLimit.of(sessions.product()).turn();
-        try (PreparedStatement statement = session.prepare(update(sameTerm) + turn)) {
+        String exclusiveLock = TransactionLimit.of(sessions.product()).exclusiveLock();
+        try (PreparedStatement statement = session.prepare(update(sameTerm) + exclusiveLock)) {
             return update(statement, sameTerm, expected, next);
         }
     }

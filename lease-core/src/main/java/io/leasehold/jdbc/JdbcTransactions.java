@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Statements on connections of the application, which are left as they were. */
+/** The SQL that tags a transaction, and that locks and writes the state's row within it. */
 final class JdbcTransactions implements ConditionalStateStore.Database {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcTransactions.class);
 
@@ -91,7 +91,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
         return run(transaction, limit, (vendor, condition) -> {
             try (PreparedStatement statement =
-                    transaction.prepareStatement(store.update(true) + condition + vendor.turn())) {
+                    transaction.prepareStatement(store.update(true) + condition + vendor.exclusiveLock())) {
                 vendor.bind(statement, 11, limit);
                 return store.update(statement, true, expected, next);
             }
@@ -101,8 +101,8 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public @Nullable StateRecord lock(Connection transaction, Duration limit) {
         return run(transaction, limit, (vendor, condition) -> {
-                    try (PreparedStatement statement =
-                            transaction.prepareStatement(store.select(condition + vendor.turn() + " for update"))) {
+                    try (PreparedStatement statement = transaction.prepareStatement(
+                            store.select(condition + vendor.exclusiveLock() + " for update"))) {
                         vendor.bind(statement, 2, limit);
                         return store.read(statement);
                     }

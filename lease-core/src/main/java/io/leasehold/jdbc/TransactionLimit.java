@@ -40,8 +40,8 @@ enum TransactionLimit {
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionLimit.class);
 
-    /** A transaction that is about to be committed has so long. H2 ends a wait for a lock after a second or two. */
-    private static final int PATIENCE_MS = 200;
+    /** How long the old leader gets to commit before H2 aborts it. H2 ends a wait for a lock after a second or two. */
+    private static final int ABORT_AFTER_MS = 200;
 
     /** A statement that takes a lock. */
     interface Statement<T> {
@@ -50,12 +50,12 @@ enum TransactionLimit {
 
     private final String condition;
     private final String sharedLock;
-    private final String turn;
+    private final String exclusiveLock;
 
-    TransactionLimit(String condition, String sharedLock, String turn) {
+    TransactionLimit(String condition, String sharedLock, String exclusiveLock) {
         this.condition = condition;
         this.sharedLock = sharedLock;
-        this.turn = turn;
+        this.exclusiveLock = exclusiveLock;
     }
 
     /**
@@ -84,7 +84,7 @@ enum TransactionLimit {
                     + " join information_schema.sessions blocker on blocker.session_id = successor.blocker_id"
                     + " where blocker.session_state = 'SLEEP' and successor.session_id = "
                     + successor.value("select session_id()");
-            CompletableFuture.delayedExecutor(PATIENCE_MS, TimeUnit.MILLISECONDS, Workers.SHARED)
+            CompletableFuture.delayedExecutor(ABORT_AFTER_MS, TimeUnit.MILLISECONDS, Workers.SHARED)
                     .execute(() -> {
                         try {
                             boolean unused = waits.get() && others.call(session -> session.execute(sql));
@@ -107,9 +107,9 @@ enum TransactionLimit {
         return sharedLock;
     }
 
-    /** A last condition of each statement that changes the state, or locks it for a change. */
-    String turn() {
-        return turn;
+    /** The clause that ends the condition of each statement that writes the state or locks it for a write. */
+    String exclusiveLock() {
+        return exclusiveLock;
     }
 
     /** Sets the parameter of the condition, if it has one. */

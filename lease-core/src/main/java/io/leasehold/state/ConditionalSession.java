@@ -15,26 +15,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One epoch of a state that is replaced as a whole, by this session and by transactions of the application. Each write names
- * what it replaces, so that none is lost; one that was refused is made again from what is there.
+ * The open state of one epoch in a {@link ConditionalStateStore}. This session and the application's transactions both
+ * write it. Each write names the version that it replaces, and a refused write is reapplied to the current version, so
+ * none is lost.
  */
 final class ConditionalSession implements StateSession {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionalSession.class);
-    private static final int ATTEMPTS = 4;
+    private static final int MAX_TRIES = 4;
 
-    /** More than there are transactions at a time. */
-    private static final int REMEMBERED = 256;
+    /** Must exceed the number of concurrent transactions. */
+    private static final int MAX_REMEMBERED = 256;
 
     /** The sequence of a write, and that of the state which it replaced. */
-    private record Step(long own, long replaced) {}
+    private record Attempt(long own, long replaced) {}
 
     private final ConditionalStateStore store;
     private final StateRecord opened;
-    /** What was sent since the last answer, and may be there: the sequence of each write, and the hash of its entries. */
-    private final Map<Long, Integer> unsettled = new HashMap<>();
+    /** Writes since the last acknowledgement that may be in the store: their sequences, and the hashes of their entries. */
+    private final Map<Long, Integer> unanswered = new HashMap<>();
 
-    /** The newest writes, since there are transactions. */
-    private final Deque<Step> steps = new ArrayDeque<>();
+    /** Recent writes, newest first, used to find out whether a transaction committed. Empty until a transaction writes. */
+    private final Deque<Attempt> attempts = new ArrayDeque<>();
 
     private volatile StateRecord last;
     private volatile boolean setBack;
@@ -52,7 +53,7 @@ final class ConditionalSession implements StateSession {
         return last.entries();
     }
 
-    /** None once the database has gone back: the next term has to accept what is there. */
+    /** None after the database has lost writes, so that the next term accepts the older state. */
     @Override
     public StateVersion version() {
         return setBack ? StateVersion.NONE : last.version();
@@ -68,7 +69,7 @@ final class ConditionalSession implements StateSession {
         StateRecord known = last;
         StateRecord found = store.read();
         if (!isOwn(found, known)) {
-            tellOfLoss(found, known);
+            logLoss(found, known);
             write(found, UnaryOperator.identity());
         }
     }
@@ -76,7 +77,7 @@ final class ConditionalSession implements StateSession {
     private void write(@Nullable StateRecord expected, UnaryOperator<Map<String, String>> change) {
         StateRecord basis = expected;
         Map<String, String> before = last.entries();
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        for (int tries = 0; tries < MAX_TRIES; tries++) {
             StateRecord next = next(basis, change.apply(before));
             sent(next);
             if (store.write(basis, next)) {
@@ -85,7 +86,7 @@ final class ConditionalSession implements StateSession {
             }
             ConditionalStateStore.Database database = store.database();
             if (database != null && hasTransactions()) {
-                // Each of them could come first: this write waits in line.
+                // The application's transactions could win every retry, so take the row lock.
                 committed(database.inTransaction((own, limit) -> write(database, own, limit, change)));
                 return;
             }
@@ -94,11 +95,11 @@ final class ConditionalSession implements StateSession {
             if (basis != null && isOwn(basis, known)) {
                 before = basis.entries();
             } else {
-                tellOfLoss(basis, known);
+                logLoss(basis, known);
                 before = last.entries();
             }
         }
-        // The entries are the same, but somebody has written them in another format.
+        // The entries parse as ours, but their text never matches. Treat that as an external edit.
         throw new StateFenceException(store.location(), opened.epoch());
     }
 
@@ -108,11 +109,11 @@ final class ConditionalSession implements StateSession {
     }
 
     private synchronized void sent(StateRecord next) {
-        unsettled.put(next.sequence(), next.entries().hashCode());
+        unanswered.put(next.sequence(), next.entries().hashCode());
     }
 
     private synchronized void acknowledged(StateRecord next, @Nullable StateRecord basis) {
-        unsettled.clear();
+        unanswered.clear();
         if (basis != null && hasTransactions()) {
             remember(next, basis);
         }
@@ -126,19 +127,19 @@ final class ConditionalSession implements StateSession {
     }
 
     private synchronized boolean hasTransactions() {
-        return !steps.isEmpty();
+        return !attempts.isEmpty();
     }
 
     private synchronized void remember(StateRecord next, StateRecord basis) {
-        steps.addFirst(new Step(next.sequence(), basis.sequence()));
-        if (steps.size() > REMEMBERED) {
-            steps.removeLast();
+        attempts.addFirst(new Attempt(next.sequence(), basis.sequence()));
+        if (attempts.size() > MAX_REMEMBERED) {
+            attempts.removeLast();
         }
     }
 
     /**
-     * False where the state is gone or set back, and has to be written again. A database that has gone back keeps the older
-     * state, because it has also lost the work that was committed since.
+     * Returns false if the state was deleted or restored, and has to be written again. Throws if the term has to end: after a
+     * higher epoch, an external change, or an older state in a database.
      *
      * @param known what was acknowledged last before the state was read
      */
@@ -166,7 +167,7 @@ final class ConditionalSession implements StateSession {
         return false;
     }
 
-    private void tellOfLoss(@Nullable StateRecord found, StateRecord known) {
+    private void logLoss(@Nullable StateRecord found, StateRecord known) {
         LOG.warn(
                 "The state at {} is {}, though epoch {} had written {}; it is written again",
                 store.location(),
@@ -179,15 +180,15 @@ final class ConditionalSession implements StateSession {
         store.requireOwn(found, opened.epoch(), opened.holder(), opened.leaseId());
     }
 
-    /** Meanwhile transactions may have been committed, also ones whose end nobody here has heard of yet. */
+    /** Whether this term wrote the record. It may come from a transaction whose completion hasn't been reported yet. */
     private synchronized boolean isKnown(StateRecord found, StateRecord known) {
         return found.equals(known)
                 || found.equals(last)
                 || (found.sequence() > known.sequence()
                         && (Objects.equals(
-                                        unsettled.get(found.sequence()),
+                                        unanswered.get(found.sequence()),
                                         found.entries().hashCode())
-                                || steps.stream().anyMatch(step -> step.own() == found.sequence())));
+                                || attempts.stream().anyMatch(attempt -> attempt.own() == found.sequence())));
     }
 
     @Override
@@ -248,7 +249,7 @@ final class ConditionalSession implements StateSession {
         };
     }
 
-    /** At once where no other transaction has come first since the last one; otherwise behind it. */
+    /** Updates optimistically. On a conflict, locks the row and retries. */
     private StateRecord write(
             ConditionalStateStore.Database database,
             Connection transaction,
@@ -277,20 +278,20 @@ final class ConditionalSession implements StateSession {
             requireTerm(found);
         }
         return new StateStoreException("The state at " + store.location()
-                + " was deleted or set back. Its leader looks at it with the next renewal; until then no transaction can"
+                + " was deleted or set back. Its leader checks it with the next renewal; until then no transaction can"
                 + " include it.");
     }
 
-    /** Whether a state is what a write left, or came from that by further ones. */
+    /** Whether the record is the result of the write, or of later writes that built on it. */
     private synchronized boolean isIn(@Nullable StateRecord found, StateRecord write) {
         if (found == null || found.epoch() != write.epoch()) {
             throw new StateStoreException("The state at " + store.location()
                     + " was replaced before the outcome of a transaction could be seen");
         }
         long at = found.sequence();
-        for (Step step : steps) {
-            if (step.own() == at && at != write.sequence()) {
-                at = step.replaced();
+        for (Attempt attempt : attempts) {
+            if (attempt.own() == at && at != write.sequence()) {
+                at = attempt.replaced();
             }
         }
         return at == write.sequence();

@@ -8,22 +8,22 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state that is replaced as a whole, on the condition that it still is what was read: in a database, a key-value store or
- * an object store. A back end reads, writes under the condition, and says whether it held; the fence is decided here, once
- * for all of them.
+ * The base class of state stores with compare-and-set writes, such as databases and key-value stores. A subclass reads
+ * and conditionally writes the whole state. This class implements the fence.
  *
- * <p>The condition names the epoch, the holder and the sequence that the writer left there, and within a term at least the
- * entries that it changes. So opening an epoch, which is such a write, refuses every write of an older one, and a write that
- * arrives late replaces no later one. A refused write of the holder of the highest epoch finds its own earlier write, whose
- * outcome was unknown, or a state that was deleted or set back under it: it then writes the whole state again on the condition
- * of what was found. What somebody else changed is never replaced. Neither is the older state of a database that has gone
- * back, because it has also lost the work that was committed since.
+ * <p>Each write is conditional on the epoch, the holder and the sequence, and within a term also on the entries that it
+ * changes. Opening an epoch is such a write. So it makes every write of an older epoch fail, and a late write can't
+ * replace a newer one.
+ *
+ * <p>After a refused write, the leader reads the state. If it finds its own earlier write, or a state that was deleted
+ * or restored, it writes again. If it finds a higher epoch or an external change, its term ends. The term also ends if
+ * a database shows an older state, because that database has lost the work that was committed since.
  */
 public abstract class ConditionalStateStore implements StateStore {
-    /** A holder that was succeeded may commit without a pause until it is sealed; each of its commits can come first. */
+    /** The old leader may keep winning the race with its commits until the open succeeds. */
     private static final int OPEN_ATTEMPTS = 64;
 
-    /** What the last look showed: whoever claims the lease has just looked, and need not ask again. */
+    /** Cached by {@link #head()}, which precedes every claim, so that {@link #open} saves a read. */
     private volatile @Nullable StateRecord seen;
 
     /** A store without a connection. */
@@ -86,9 +86,10 @@ public abstract class ConditionalStateStore implements StateStore {
             }
         }
         throw new StateStoreException("The state at " + location() + " refused a write with epoch " + epoch
-                + " again and again, though no higher epoch stands against it");
+                + " again and again, although no higher epoch was found");
     }
 
+    /** The fence: throws if the state belongs to another lease, a higher epoch, or another holder of this epoch. */
     void requireOwn(StateRecord found, long epoch, String holder, String leaseId) {
         if (!found.leaseId().equals(leaseId)) {
             throw new StateStoreException(
@@ -169,8 +170,7 @@ public abstract class ConditionalStateStore implements StateStore {
         default void untag(Connection connection, StateRecord term) {}
 
         /**
-         * Lets a successor wait for the end of a transaction, as long as a term is the newest. Several transactions can do so at
-         * a time.
+         * Takes a shared lock on the state if the term still owns it. A successor waits for that lock.
          *
          * @param transaction the connection of the transaction
          * @param limit after so long without a statement the database has to end the transaction, if it can

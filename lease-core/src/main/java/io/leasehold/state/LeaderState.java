@@ -5,43 +5,43 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The application's view of the state: text entries that only the leader can read and change, kept from term to term.
- * Safe for use by several threads; concurrent commits share one write.
+ * The state of a lease: text entries that only the leader can read and change, and that pass from term to term. Thread-safe.
  *
- * <p>Every method except the reads blocks until the commit is durable and no higher epoch had been opened by then, or
- * until the term has ended and a renew interval has passed. Methods throw {@link io.leasehold.NotHolderException}
- * where this process does not lead: nothing was written. They throw {@link StateFenceException} where a successor was found:
- * the term then ends with reason {@link io.leasehold.SurrenderReason#FENCED}, the process goes back to standby, and the
- * outcome is unknown. They throw {@link StateStoreException} where the outcome is unknown for any other reason, an interrupt
- * among them (the thread's interrupt flag stays set); reads then still show the last acknowledged entries, and the next
- * commit settles it.
+ * <p><b>Outside a transaction</b>, a commit blocks until it is durable, and concurrent commits share one write. If the store
+ * hangs, a commit blocks at most until one renew interval after the end of the term.
  *
- * <p>In a transaction of the application on the database that the state is in, a commit is part of that transaction: the two
- * are committed together or not at all, and the transaction of a leader that has been succeeded is rolled back with one of these
- * exceptions. Reads by the same thread see it at once. In any other transaction the commit comes after it: an event may be
- * handled twice, but none is lost. Only transactions that are known count: see {@link Transactions}. The starter knows those that Spring
- * synchronizes with the thread, which transaction managers of message brokers do not do by default.
+ * <p><b>In a transaction</b>, a commit is only buffered, and reads by the same thread see it. If the state is in the
+ * transaction's database, the two commit together, and the exceptions below roll the transaction back. Otherwise the commit is
+ * written after the transaction, so work can be repeated but not lost. If that write keeps failing, the leader steps down. A
+ * read-only transaction can't commit. An empty commit joins no transaction; use {@link #fence()} instead.
  *
- * <p>Keys and values are any text except unpaired surrogates, which have no UTF-8 form and are refused with an {@link
- * IllegalArgumentException}. Most stores rewrite the whole state with every commit: keep it to checkpoints.
+ * <p>Only transactions that {@link Transactions} knows count. The starter knows those that Spring synchronizes with the thread.
+ * The transaction managers of message brokers don't do that by default.
+ *
+ * <ul>
+ *   <li>{@link io.leasehold.NotHolderException}: this process doesn't lead, or its term is ending because the state was replaced
+ *       or may be out of date. Nothing was written.
+ *   <li>{@link StateFenceException}: a successor has opened the state, or the state was changed externally. The term ends, and
+ *       the outcome of the commit is unknown.
+ *   <li>{@link StateStoreException}: the outcome is unknown for another reason, such as an interrupt (the flag stays set). Reads
+ *       still show the last acknowledged entries, and the next commit settles the outcome.
+ *   <li>{@link IllegalArgumentException}: a key or value has an unpaired surrogate, which has no UTF-8 form.
+ * </ul>
+ *
+ * <p>Most stores rewrite the whole state with every commit, so keep only checkpoints in it.
  */
 public interface LeaderState {
 
     /**
-     * The value last acknowledged for a key.
+     * {@return the last acknowledged value, or empty}
      *
-     * @param key the key
-     * @return its value, or empty
+     * @param key any text
      */
     default Optional<String> get(String key) {
         return Optional.ofNullable(entries().get(key));
     }
 
-    /**
-     * All entries last acknowledged.
-     *
-     * @return an unmodifiable map
-     */
+    /** {@return the last acknowledged entries, as an unmodifiable map} */
     Map<String, String> entries();
 
     /**
@@ -91,10 +91,6 @@ public interface LeaderState {
                 getClass().getName() + " does not implement fence(), so it cannot protect a transaction");
     }
 
-    /**
-     * The epoch of the term that this state belongs to.
-     *
-     * @return its number
-     */
+    /** {@return the epoch of the term that this state belongs to} */
     long epoch();
 }

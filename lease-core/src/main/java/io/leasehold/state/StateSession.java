@@ -118,7 +118,7 @@ public interface StateSession {
         /**
          * The transaction has ended. What it wrote is among the entries from now on, if it was committed.
          *
-         * @param committed whether that is known; if not, the database is asked
+         * @param committed true if it is known to have committed; otherwise the database is checked
          * @return whether it was committed
          * @throws StateStoreException when that cannot be told
          */

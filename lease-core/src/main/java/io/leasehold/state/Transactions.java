@@ -26,14 +26,15 @@ public interface Transactions {
     };
 
     /**
-     * Lets a commit of a state be part of the transaction that this thread is in. Where it cannot be, because the state is
-     * elsewhere, it has to come after the transaction: a rollback would lose events that are already behind the checkpoint.
+     * Buffers a commit of a state in the current thread's transaction. The implementation writes it later: with {@link
+     * TermState#join} if the transaction is on the state's database, and otherwise after the transaction. Writing it
+     * earlier would lose events if the transaction rolled back.
      *
-     * @param state the state
+     * @param state receives the write
      * @param entries what to set
-     * @param removals the keys to remove; with no entries and no keys, the transaction is only to be fenced
-     * @return false where this thread is in no transaction; nothing was done then
-     * @throws IllegalStateException when the transaction cannot do it
+     * @param removals the keys to remove; with no entries and no keys, the transaction is only fenced
+     * @return false if this thread is in no transaction, and nothing was buffered
+     * @throws IllegalStateException if the transaction can't take the commit
      */
     boolean join(TermState state, Map<String, String> entries, Set<String> removals);
 

@@ -3,21 +3,20 @@ package io.leasehold.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease that is replaced as a whole, on the condition that it still is what was read: in a database, a key-value store or
- * an object store. A back end reads, writes under the condition, and says whether it held; what a refused or unanswered
- * write means is decided here, once for all of them.
+ * The base class of lease stores with compare-and-set writes, such as databases and key-value stores. A subclass reads
+ * and conditionally writes the record. This class decides what a refused or unanswered write means:
  *
- * <p>A refused renew may find the holder's own record, which an earlier write of unknown outcome left there, or no record,
- * where somebody deleted it: both are replaced, on the condition of what was found. A claim is made on what its claimant
- * observed and on nothing else. A write whose answer was lost is looked for: the very record read back is confirmed. Because
- * each write names the sequence that it replaces, one that arrives late changes nothing.
+ * <p>A refused renewal may find the leader's own record, from an earlier write whose outcome was unknown. It may also
+ * find that the record was deleted. In both cases it is retried against what it found. A claim is never retried against
+ * a changed record. After an unanswered write, the record is read back. Each write names the sequence that it replaces,
+ * so a late write changes nothing.
  *
  * <p>The lease's id is its address, so there is nothing to initialize.
  */
 public abstract class ConditionalLeaseStore implements LeaseStore {
     private static final int ATTEMPTS = 4;
 
-    /** What this object wrote last, so that a leader's next write need not ask for it. */
+    /** The last successful write, so that a renewal needs no read. */
     private volatile @Nullable LeaseSnapshot written;
 
     /** A store without a connection. */
@@ -57,12 +56,12 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
             } catch (LeaseStoreException e) {
                 unanswered = e;
             }
-            LeaseSnapshot found = lookAfter(unanswered);
+            LeaseSnapshot found = readBack(unanswered);
             if (found.isStrayAfter(next.epoch())) {
                 throw new LeaseStoreException("The lease at " + location() + " names epoch " + found.epoch()
                         + ", which no term can have yet; epoch " + next.epoch() + " was not written");
             }
-            // A server may show what a failover would lose. Only another write proves that the first one lasts.
+            // An unanswered write may be visible but not replicated. Repeat it to get an acknowledgement.
             if (next.equals(found.record()) && (unanswered == null || write(found, next) != null)) {
                 return WriteOutcome.CONFIRMED;
             }
@@ -75,7 +74,7 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
             basis = found;
         }
         throw new LeaseStoreException("The lease at " + location() + " refused a write with epoch " + next.epoch()
-                + " again and again, though nothing there stands against it");
+                + " again and again, although no newer record was found");
     }
 
     /**
@@ -110,7 +109,7 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
         return own.sameClaim(next) && own.sequence() < next.sequence() ? last : expected;
     }
 
-    private LeaseSnapshot lookAfter(@Nullable LeaseStoreException unanswered) throws LeaseStoreException {
+    private LeaseSnapshot readBack(@Nullable LeaseStoreException unanswered) throws LeaseStoreException {
         try {
             return read();
         } catch (LeaseStoreException e) {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param ttl how long the lease counts after its last change; the clock is the observer's own
  * @param expiresAt the holder's wall clock at the write plus the ttl: for people, and for a cold start
  * @param released whether the holder has given the lease up after its work had stopped
- * @param state the newest write of the state that the holder knew of: no later term begins with an older state
+ * @param state the newest write of the state that the holder knew of. No later term begins with an older state, except in a
+ *     database, which has then also lost the work
  * @param process what names the holder's process, so that others can find out whether it has ended; empty if unknown
  * @param terms the last terms as a text, for people; stores keep it as it is, and may leave it out of a write's condition
  */

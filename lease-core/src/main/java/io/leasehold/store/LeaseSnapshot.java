@@ -4,11 +4,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one look at a lease showed: the highest epoch and its contents. Immutable.
+ * The result of one read of a lease: the highest epoch and its contents. Immutable.
  *
- * <p>It can be a moment old, so whoever claims does it on the condition of what was seen.
+ * <p>It may already be out of date, so a claim is written on condition that the lease is unchanged.
  *
- * @param leaseId the random id that the lease was given when it was created; null where it has none
+ * @param leaseId the lease's id: random on a file system, and its address on a server; null if it has none yet
  * @param epoch the highest epoch, 0 where there is none
  * @param contents the exact contents as text; empty where there is no epoch. Two snapshots with one epoch and equal
  *     contents show an unchanged lease, readable or not

@@ -6,9 +6,8 @@ import java.util.Optional;
 /**
  * A place that holds one lease.
  *
- * <p>Implementations are safe for use by several threads. They do I/O and nothing else: no time, no retries, no
- * leadership. Three answers are kept apart: a value, an outcome that says no, and an exception, which means "cannot
- * tell" and never "free".
+ * <p>Implementations are thread-safe. They only do I/O, and decide neither when a lease expires nor who leads. A store has
+ * three answers: yes, no and unknown. Unknown is an exception, and never means that the lease is free.
  */
 public interface LeaseStore extends AutoCloseable {
     /**

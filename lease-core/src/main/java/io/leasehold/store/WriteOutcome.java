@@ -2,10 +2,10 @@ package io.leasehold.store;
 
 /** What is known after a write that did not throw. */
 public enum WriteOutcome {
-    /** The record is in the store, and a look begun after the write showed it there and nothing higher. */
+    /** The record is stored, and no higher epoch existed when it was. */
     CONFIRMED,
-    /** The lease belongs to another: a higher epoch, or contents other than expected. The record counts for nothing. */
+    /** The lease has a higher epoch, or other contents than expected. The write has no effect on who leads. */
     SUPERSEDED,
-    /** The record was written, but a read before or after it failed, or the latter did not show it: no one may rely on it. */
+    /** The record was written, but a read before or after the write didn't confirm it. It must not extend a term. */
     UNVERIFIED
 }

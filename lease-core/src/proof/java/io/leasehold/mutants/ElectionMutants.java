@@ -77,7 +77,7 @@ final class ElectionMutants {
                         Rule.ONE_HOLDER,
                         Mutant.edit(
                                 STANDBY,
-                                "record != null && record.sequence() > 0 && record.expiresAt()",
+                                "record != null && wasRenewed(record) && record.expiresAt()",
                                 "record != null && record.expiresAt()"),
                         Mutant.A_LATE_RENEW_COUNTS),
                 Mutant.explored(
@@ -108,7 +108,7 @@ final class ElectionMutants {
                         Rule.RELEASED_AFTER_THE_WORK,
                         Mutant.edit(
                                 "internal/election/ListenerNotifier.java",
-                                "mark(Work.UNCONFIRMED);",
+                                "mark(Work.STOP_FAILED);",
                                 "mark(Work.STOPPED);")),
                 Mutant.simulated(
                         "THE_WALL_CLOCK_IS_NOT_ASKED",

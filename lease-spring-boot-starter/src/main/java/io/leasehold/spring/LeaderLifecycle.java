@@ -34,7 +34,7 @@ import org.springframework.core.Ordered;
 public final class LeaderLifecycle
         implements SmartLifecycle, LeaseListener, ApplicationListener<ApplicationContextEvent>, Ordered {
 
-    /** Starts after most beans, and stops before them. */
+    /** Starts after clients and connection factories, and before listener containers. Stops in the reverse order. */
     public static final int PHASE = Integer.MAX_VALUE / 4;
 
     private final ManagedLease managed;
@@ -44,7 +44,7 @@ public final class LeaderLifecycle
      *
      * @param lease a lease that has not started yet; only this object may start and close it
      * @param named the ids and bean names of the listener containers that follow it, or {@code "*"} for all
-     * @param startAttempts how often a container may fail to start in one term; 1 or more
+     * @param startAttempts consecutive failures of a container after which the leader steps down; 1 or more
      * @param context the context that the lease starts and stops with
      * @param phaseTimeout how long the context waits for one phase to stop
      */
@@ -62,7 +62,7 @@ public final class LeaderLifecycle
      * Creates the bean that finds the containers that follow a lease, and keeps the context from starting them. The bean must not
      * be lazy.
      *
-     * @param context the context
+     * @param context contains the containers
      * @param leaderOnly knows the annotated methods
      * @param leases the leases; not resolved before all singletons exist, unless a listener bean is lazy
      * @param sources the listener containers; not resolved before all singletons exist
@@ -79,11 +79,7 @@ public final class LeaderLifecycle
         return new ContainerRegistry(context, leaderOnly.registry(), managed, sources, ListenerContainer::adapter);
     }
 
-    /**
-     * The lease.
-     *
-     * @return the lease that this object starts and closes
-     */
+    /** {@return the lease that this object starts and closes} */
     public LeaderLease lease() {
         return managed.lease();
     }
@@ -110,7 +106,6 @@ public final class LeaderLifecycle
         return managed;
     }
 
-    /** After clients and connection factories when starting, before them when stopping. */
     @Override
     public int getPhase() {
         return PHASE;

@@ -58,10 +58,9 @@ public class ListenerContainer {
     }
 
     /**
-     * The lease that this container follows.
+     * {@return the lease that this container follows}
      *
-     * @return the lease
-     * @throws NullPointerException when it follows none
+     * @throws NullPointerException if it follows none
      */
     protected final LeaderLease lease() {
         return gate.lease();
@@ -127,7 +126,7 @@ public class ListenerContainer {
         return gate.messages().count();
     }
 
-    /** Waits until no message is being handled. */
+    /** Waits for the messages of a stopped container. Returns at once if the container is running. */
     protected final void awaitQuiet() {
         // A container that was started again never runs out of messages.
         BooleanSupplier draining = () -> !isRunning() && inFlight() > 0;

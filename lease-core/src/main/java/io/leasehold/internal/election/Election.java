@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The leader election of one candidate, from its start to its close. The numbered comments show the algorithm.
  *
+ * <p>Two terms can't overlap. The leader counts the ttl, less a margin, from <em>before</em> its last confirmed write. A standby
+ * counts the full ttl from <em>after</em> the read that showed this write. Of several claims, the store accepts only one.
+ *
  * <p>This class has no thread and never waits. {@link ElectionRunner} or a test calls {@link #step()} when it is due, from one
  * thread at a time. A step may hang in the store, so another thread calls {@link #tick()} to enforce the deadline.
  */
@@ -106,7 +109,7 @@ public final class Election {
             storeSucceeded();
             return delayNs;
         } catch (LeaseStoreException | RuntimeException e) {
-            // A failure never means that the lease is free.
+            // A failure of either store never means that the lease is free.
             return storeFailed(e);
         } finally {
             LeaseSnapshot seen = standby.seen();

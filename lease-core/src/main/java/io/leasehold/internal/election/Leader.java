@@ -42,6 +42,8 @@ final class Leader {
     private final ListenerNotifier listeners;
     private final TermRecorder recorder;
     private final RenewalRecorder renewal;
+
+    /** The lease before the claim. The store compares a renewal with this leader's own last write, if it has one. */
     private final LeaseSnapshot predecessor;
 
     /** The last record that this leader tried to write. */
@@ -130,6 +132,7 @@ final class Leader {
         Moment begun = clock.now();
         PreparedWrite read = store.prepare(predecessor, record).orElse(null);
         if (read == null) {
+            // The store has conditional writes.
             return afterRenewal(store.replace(predecessor, nextRecord(begun)), begun, null);
         }
         // The read may have taken any time, and a successor may lead by now.
@@ -229,7 +232,7 @@ final class Leader {
     private Next release() {
         cancelVerifyRead();
         SurrenderReason reason = Objects.requireNonNull(term.reason());
-        if (!releasing && term.end(SurrenderReason.STEPPED_DOWN)) {
+        if (!releasing && term.end(reason)) {
             releasing = true;
             // Retries are short, because a shutdown waits for them.
             releaseUntilNs = clock.nanoTime() + candidate.renewIntervalNs();

@@ -54,7 +54,7 @@ public final class LeaseMemory {
         return lastFailure;
     }
 
-    /** Whether the last call of the lease store succeeded. */
+    /** Whether the last poll, claim or renewal succeeded. On a standby, that includes reading the state. */
     synchronized boolean isReachable() {
         return failures == 0;
     }

@@ -114,7 +114,7 @@ public final class ListenerNotifier {
         STOPPED,
         RUNNING,
         /** {@code onSurrendered} threw, so the work may still be running. */
-        UNCONFIRMED
+        STOP_FAILED
     }
 
     /** One listener and its last call. The clock is never read under this object's lock. */
@@ -186,7 +186,7 @@ public final class ListenerNotifier {
             } catch (VirtualMachineError e) {
                 throw e;
             } catch (Throwable e) {
-                mark(Work.UNCONFIRMED);
+                mark(Work.STOP_FAILED);
                 LOG.warn("{}: {} failed when the term ended; its work may go on", last.term, listener, e);
             }
         }

@@ -72,21 +72,16 @@ final class Standby {
         }
         observe(found);
         clockSkew.observe(found, beforeRead);
-        if (isLedByAnother(found)) {
+        if (wasRenewedByAnother(found)) {
             stores.rememberState();
         }
         boolean vacant =
                 isFree(found) || crashes.holderHasCrashed(found) || (firstPoll && expiredLongAgo(found, beforeRead));
         long expiresInNs = expiresInNs(found, beforeRead, false);
         leaderIsGone = vacant || expiresInNs <= 0;
-        if (memory.letsOthersGoFirst()) {
-            expiresInNs = deferredByNs(vacant, expiresInNs, beforeRead);
-            vacant = false;
-        } else if (deferredAtNs != null) {
-            vacant = true;
-        }
-        if (isYielding() || (expiresInNs > 0 && !vacant)) {
-            return pollAgainWithin(expiresInNs);
+        long waitNs = waitBeforeClaimNs(vacant, expiresInNs, beforeRead);
+        if (isYielding() || waitNs > 0) {
+            return pollAgainWithin(memory.letsOthersGoFirst() ? waitNs : expiresInNs);
         }
         return compareWithState(found, beforeRead);
     }
@@ -108,7 +103,7 @@ final class Standby {
         return new Next.Claimable(found, head.epoch(), stores.stateToResume(found, head), changeSeenAtNs(found));
     }
 
-    /** A change is dated after the read that showed it, and expiry is judged by the time before a read. Both err late. */
+    /** The ttl counts from after the read that saw the change until before the current read, so the wait is never too short. */
     private void observe(LeaseSnapshot found) {
         if (seen == null || !found.unchangedFrom(seen)) {
             seenAtNs = clock.nanoTime();
@@ -124,7 +119,7 @@ final class Standby {
         if (before != null && record != null && record.sameClaim(before) && record.sequence() > before.sequence()) {
             memory.sawRenewal(record);
         }
-        if (isLedByAnother(found)) {
+        if (wasRenewedByAnother(found)) {
             logLeader(found);
             stores.setOpenFailure(null);
             yieldingSince = null;
@@ -140,8 +135,12 @@ final class Standby {
         return wait.toNanos() - (beforeRead.monotonicNs() - seenAtNs);
     }
 
-    /** Gives other instances a head start of one renew interval. */
-    private long deferredByNs(boolean vacant, long expiresInNs, Moment beforeRead) {
+    /** Normally the time until the lease is vacant or expires. With a head start for others, one renew interval more. */
+    private long waitBeforeClaimNs(boolean vacant, long expiresInNs, Moment beforeRead) {
+        if (!memory.letsOthersGoFirst()) {
+            // A lease that was vacant during a head start, and hasn't changed since, still is.
+            return vacant || deferredAtNs != null ? 0 : expiresInNs;
+        }
         if (vacant && deferredAtNs == null) {
             deferredAtNs = beforeRead.monotonicNs();
         }
@@ -163,7 +162,7 @@ final class Standby {
         LeaseRecord record = found.record();
         Instant longAgo = Instant.ofEpochMilli(beforeRead.wallMs())
                 .minus(candidate.settings().maxClockSkew());
-        return record != null && record.sequence() > 0 && record.expiresAt().isBefore(longAgo);
+        return record != null && wasRenewed(record) && record.expiresAt().isBefore(longAgo);
     }
 
     private boolean isYielding() {
@@ -175,9 +174,14 @@ final class Standby {
         return yieldingSince != null || !memory.remainingRest(clock).isZero();
     }
 
-    private boolean isLedByAnother(LeaseSnapshot found) {
+    private boolean wasRenewedByAnother(LeaseSnapshot found) {
         LeaseRecord record = found.record();
-        return record != null && record.sequence() > 0 && !record.holder().equals(candidate.holder());
+        return record != null && wasRenewed(record) && !record.holder().equals(candidate.holder());
+    }
+
+    /** A claim has sequence 0. Only a term that has begun writes a higher one. */
+    private static boolean wasRenewed(LeaseRecord record) {
+        return record.sequence() > 0;
     }
 
     private OptionalLong changeSeenAtNs(LeaseSnapshot found) {

@@ -58,7 +58,7 @@ final class CommitOutcomes {
         }
     }
 
-    /** The cause may be just a conflict with another transaction, so the next verification clears it. */
+    /** Never ends the term, because the cause may be a mere conflict. The next verification clears the health status. */
     void failedInTransaction(Throwable cause) {
         setHealth(describe(cause));
     }

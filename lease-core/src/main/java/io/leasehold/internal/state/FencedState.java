@@ -89,7 +89,7 @@ public final class FencedState extends TransactionalState {
             return change.appliedTo(before);
         };
         try {
-            // The lock may be held until the deadline, because no successor opens the state before then.
+            // The time left in the term becomes the transaction's idle timeout, so a frozen leader loses the lock.
             StateSession.Joined write = session.join(transaction, term.remaining(), change.isEmpty() ? null : update);
             return committed -> transactionEnded(write, committed, change);
         } catch (StateFenceException e) {
@@ -169,8 +169,8 @@ public final class FencedState extends TransactionalState {
     }
 
     /**
-     * Lets a pending replacement write, and then verifies the state once more, so that the successor finds every commit. Returns
-     * true when both are done. The election calls this after the work has stopped, and is woken when it should call again.
+     * Lets a pending replacement write, and then verifies the state once more, which rewrites it if it was deleted. Returns
+     * true when both have finished, even if the verification failed. The election calls this after the work has stopped, and is woken when it should call again.
      */
     public boolean prepareRelease() {
         if (replacement.proceedIfPending()) {
@@ -179,7 +179,7 @@ public final class FencedState extends TransactionalState {
         if (finalVerification == 0) {
             finalVerification = committer.requestVerification();
         }
-        return committer.isVerified(finalVerification);
+        return committer.verificationFinished(finalVerification);
     }
 
     /** Whether a write or a verification is running. */

@@ -69,7 +69,7 @@ final class GroupCommitter {
         await(commit);
     }
 
-    /** Queues a {@link StateSession#verify()}, and returns a ticket for {@link #isVerified}. Never blocks. */
+    /** Queues a {@link StateSession#verify()}, and returns a ticket for {@link #verificationFinished}. Never blocks. */
     long requestVerification() {
         long ticket;
         synchronized (queue) {
@@ -80,7 +80,7 @@ final class GroupCommitter {
     }
 
     /** Whether the verification has finished, successfully or not. */
-    boolean isVerified(long ticket) {
+    boolean verificationFinished(long ticket) {
         synchronized (queue) {
             return verificationsDone >= ticket;
         }

@@ -17,6 +17,9 @@ import java.util.Set;
  *   <li>In any other transaction, it is buffered too. {@link #commitAfterTransaction} writes it once the transaction has
  *       committed, so work can be repeated but not lost.
  * </ol>
+ *
+ * <p>The fence itself is in the store. For servers, see {@code ConditionalStateStore.requireOwn}. In the starter, {@code
+ * JoinedCommit} holds the buffer.
  */
 public abstract class TransactionalState implements LeaderState, Transactions.TermState {
     private final Transactions transactions;

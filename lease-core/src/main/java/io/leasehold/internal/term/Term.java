@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The <em>deadline</em> is the start of the last confirmed write plus the ttl, less the margin for clock drift. The term
  * ends there. The <em>drain point</em> is one drain timeout earlier, and the work has to begin stopping there.
  *
+ * <p>A term <em>surrenders</em> when it leaves its first stage. It either <em>drains</em>, which means that it stays valid while
+ * its work stops, or it ends at once. So {@link #isHeld()} is true in the stages HELD and DRAINING.
+ *
  * <p>The stage and the last confirmation are one atomic value, so a late renewal can't revive a term that has ended.
  */
 public final class Term {

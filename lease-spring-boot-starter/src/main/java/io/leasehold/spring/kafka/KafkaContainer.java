@@ -48,7 +48,8 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner {
         if (!container.isInExpectedState()) {
             return "a consumer has stopped abnormally; see the container's log";
         }
-        // A fenced consumer stops normally, and its parent keeps running.
+        // A fenced consumer stops normally, and its parent keeps running. The second check of the parent excludes a
+        // stop that began meanwhile.
         return container.getContainerProperties().isStopContainerWhenFenced()
                         && container instanceof ConcurrentMessageListenerContainer<?, ?> parent
                         && parent.isRunning()
@@ -105,7 +106,7 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner {
 
     /**
      * Ends the consumer without a commit. An exception would go to the application's error handler, which may skip the record
-     * or send it elsewhere; a container gives no error to anybody.
+     * or send it elsewhere. Spring Kafka doesn't pass an {@link Error} to that handler.
      */
     private static final class RefusedRecord extends Error {
         private static final long serialVersionUID = 1L;

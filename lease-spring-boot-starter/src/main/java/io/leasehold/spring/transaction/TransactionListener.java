@@ -27,7 +27,8 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Observes the start and the commit of all transactions, and fences those that run in {@link
  * io.leasehold.spring.LeaderOnly} methods, in listeners that follow a lease, in listeners of {@link
- * io.leasehold.spring.LeadershipAcquired}, or in the work on a partition. No other transaction is changed.
+ * io.leasehold.spring.LeadershipAcquired}, or in the work on a partition. Any other transaction is fenced from its first
+ * commit of the state on.
  */
 final class TransactionListener implements TransactionExecutionListener, BeanPostProcessor, SmartInitializingSingleton {
     private final WorkNotifier work;

@@ -33,13 +33,13 @@ public final class ContainerGroup {
     private final GroupProgress progress;
     private final Map<String, ManagedContainer> containers = new ConcurrentHashMap<>();
     private final AtomicBoolean reconciling = new AtomicBoolean();
-    /** The term for which containers are started. Null as soon as the leader begins to step down. */
+    /** The term for which containers are started. Null once their stop has begun. */
     private volatile @Nullable Lease term;
 
     private volatile @Nullable ContainerSupervisor supervisor;
 
     /**
-     * @param startAttempts how often a container may fail in one term
+     * @param startAttempts consecutive failures of a container after which the leader steps down
      * @param workers runs the calls of containers, which may block
      */
     ContainerGroup(LeaderLease lease, int startAttempts, Executor workers) {

@@ -113,6 +113,7 @@ final class ManagedContainer {
         try {
             container.stop(() -> stopped.complete(null));
         } catch (RuntimeException e) {
+            // The next poll of the registry stops it again.
             LOG.warn("Listener {} could not be stopped; retrying", container.name(), e);
             stopped.complete(null);
         }
