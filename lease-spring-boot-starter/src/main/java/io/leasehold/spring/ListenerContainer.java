@@ -216,7 +216,7 @@ public class ListenerContainer {
     }
 
     /**
-     * Refuses a message whose listener has failed because the term has ended, by throwing what {@link #admit} throws. Returns
+     * Refuses a message whose listener has failed because the term is ending, by throwing what {@link #admit} throws. Returns
      * for any other failure. To be called while the message still counts as being handled. The guard does this itself.
      *
      * @param failure what the listener has thrown
@@ -225,8 +225,7 @@ public class ListenerContainer {
     protected final void refuseIfTermEnded(Throwable failure, @Nullable Object... arguments) {
         if (Causes.include(failure, NotHolderException.class) || Causes.include(failure, StateFenceException.class)) {
             // No new term begins while a message is being handled, so this checks the term of the message.
-            admit(arguments);
-            leave();
+            gate.readmit(() -> admit(arguments));
         }
     }
 

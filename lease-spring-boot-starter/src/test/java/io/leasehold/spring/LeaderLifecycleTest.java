@@ -35,6 +35,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.jms.config.SimpleJmsListenerContainerFactory;
 import org.springframework.jms.config.SimpleJmsListenerEndpoint;
@@ -238,6 +239,59 @@ public class LeaderLifecycleTest {
             assertThat(released()).isTrue();
             replica.context().restart();
             await().until(container::isRunning);
+        }
+    }
+
+    @Test
+    void aContextThatIsStartedWhileItsStopIsOverdueContendsAgain() {
+        CompletableFuture<Runnable> stopped = new CompletableFuture<>();
+        container.onStop(callback -> {
+            if (!stopped.complete(callback)) {
+                callback.run();
+            }
+        });
+        try (Replica replica = Replica.start(store, container)) {
+            await().until(container::isRunning);
+            replica.context().getBean(DefaultLifecycleProcessor.class).setTimeoutPerShutdownPhase(1);
+            // Otherwise the context would stop the container first, and take its callback.
+            replica.context().getBean(LeaderLifecycle.class).stop(() -> {});
+            await().until(stopped::isDone);
+            replica.context().stop();
+            replica.context().start();
+
+            stopped.join().run();
+
+            await().until(() ->
+                    container.isRunning() && replica.lease().status().epoch() == 2);
+        }
+    }
+
+    @Test
+    void startingALifecycleThatRunsDoesNothing() {
+        try (Replica replica = Replica.start(store, container)) {
+            await().until(container::isRunning);
+
+            CompletableFuture<Void> start =
+                    CompletableFuture.runAsync(replica.context().getBean(LeaderLifecycle.class)::start);
+
+            await().until(start::isDone);
+            assertThat(replica.lease().requireEpoch()).isOne();
+        }
+    }
+
+    @Test
+    void aLeaderThatStepsDownInAListenerOfTheEventStartsNoContainer() {
+        try (Replica replica = Replica.start(
+                store,
+                context -> context.addApplicationListener(ApplicationListener.forPayload(event -> {
+                    if (event instanceof LeadershipAcquired) {
+                        context.getBean(LeaderLease.class).stepDown();
+                    }
+                })),
+                container)) {
+            await().until(() -> replica.events().published().size() == 2 && released());
+
+            assertThat(container.calls()).isEmpty();
         }
     }
 

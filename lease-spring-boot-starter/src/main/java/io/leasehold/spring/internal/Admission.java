@@ -95,10 +95,14 @@ public final class Admission {
         calls.end();
     }
 
-    /** Begins a message if the lease is held. If it returns true, {@link LeaderContext#exit()} must follow. */
-    public boolean beginMessage() {
+    /**
+     * Begins a message if the lease is held. If it returns true, {@link LeaderContext#exit()} must follow.
+     *
+     * @param whileDraining whether a draining term admits the message
+     */
+    public boolean beginMessage(boolean whileDraining) {
         Lease current = term;
-        if (current == null || !current.isHeld()) {
+        if (current == null || (whileDraining ? !current.isHeld() : current.isSurrendering())) {
             return false;
         }
         beginWork(current);

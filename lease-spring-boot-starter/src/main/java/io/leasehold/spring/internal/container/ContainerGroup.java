@@ -159,11 +159,7 @@ public final class ContainerGroup {
      */
     void startAll(Lease begun, ListenerStopPolicy onStop) {
         ContainerStarter starter = new ContainerStarter(
-                begun,
-                lease.settings(),
-                () -> begun.equals(term) && begun.isHeld(),
-                startAttempts,
-                progress::startFailed);
+                begun, lease.settings(), () -> !begun.isSurrendering(), startAttempts, progress::startFailed);
         List<ManagedContainer> all = List.copyOf(containers.values());
         if (starter.start(all)) {
             progress.enterAndClearFailure(Stage.STARTED);

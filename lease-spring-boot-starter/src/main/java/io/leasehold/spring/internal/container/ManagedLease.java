@@ -39,6 +39,7 @@ public final class ManagedLease {
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
     private volatile @Nullable Lease surrendered;
     private boolean closing;
+    private boolean reopenAfterClose;
     private boolean contending;
     private boolean warned;
     private long acquiredNs;
@@ -86,17 +87,36 @@ public final class ManagedLease {
 
     /** Doesn't join the election yet. That follows when the context has started. */
     public void start() {
-        // The previous stop may have exceeded the phase's timeout. The next term must not begin before the lease is
-        // closed.
-        closed.join();
+        CompletableFuture<Void> previous;
         synchronized (this) {
-            if (isRunning()) {
+            if (isRunning() && !closing) {
                 return;
             }
-            warnOfShortPhase();
-            contending = false;
-            closing = false;
-            closed = new CompletableFuture<>();
+            previous = closed;
+        }
+        // The next term must not begin before the lease is closed.
+        previous.join();
+        synchronized (this) {
+            if (!isRunning()) {
+                reopen();
+            }
+        }
+    }
+
+    private synchronized void reopen() {
+        warnOfShortPhase();
+        contending = false;
+        closing = false;
+        reopenAfterClose = false;
+        closed = new CompletableFuture<>();
+    }
+
+    /** If a stop has outlasted the phase's timeout, this object still counts as running, and the context skips its start. */
+    private synchronized void startIfSkipped() {
+        if (closing && isRunning()) {
+            reopenAfterClose = true;
+        } else if (closing) {
+            reopen();
         }
     }
 
@@ -109,6 +129,9 @@ public final class ManagedLease {
             group.admission().markApplicationStarted();
             // A context that restarts starts every container, even those that were held back.
             group.holdBack();
+            if (event instanceof ContextStartedEvent) {
+                startIfSkipped();
+            }
             contend();
         }
     }
@@ -184,6 +207,7 @@ public final class ManagedLease {
 
     /** Closes the lease on a worker thread. */
     public synchronized CompletableFuture<Void> closeAsync() {
+        reopenAfterClose = false;
         if (!closing && isRunning()) {
             closing = true;
             CompletableFuture<Void> done = closed;
@@ -198,8 +222,16 @@ public final class ManagedLease {
         } catch (RuntimeException e) {
             LOG.error("Lease {} could not be closed", name(), e);
         } finally {
-            done.complete(null);
+            finishClose(done);
         }
+    }
+
+    /** Reopens first, so that the context never sees a stopped lifecycle that then starts by itself. */
+    private synchronized void finishClose(CompletableFuture<Void> done) {
+        if (reopenAfterClose) {
+            reopen();
+        }
+        done.complete(null);
     }
 
     /** Waits until all containers have begun to stop, at most for the drain timeout. */
@@ -214,7 +246,7 @@ public final class ManagedLease {
         if (ended != null) {
             group.warnIfOverdue(ended);
         }
-        // A restore from a checkpoint restarts the context without an event.
+        // No event follows a restore from a process snapshot, or the end of an overdue stop.
         if (context instanceof Lifecycle lifecycle && lifecycle.isRunning()) {
             contend();
         }

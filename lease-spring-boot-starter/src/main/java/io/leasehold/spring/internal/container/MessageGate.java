@@ -22,6 +22,7 @@ public final class MessageGate {
     private final String name;
     private final InFlight messages = new InFlight();
     private final AtomicBoolean refusing = new AtomicBoolean();
+    private final ThreadLocal<@Nullable Boolean> readmitting = new ThreadLocal<>();
     private volatile @Nullable ContainerGroup group;
 
     public MessageGate(String name) {
@@ -47,7 +48,7 @@ public final class MessageGate {
         boolean begun = false;
         try {
             ContainerGroup current = group;
-            if (current != null && !current.admission().beginMessage()) {
+            if (current != null && !current.admission().beginMessage(readmitting.get() == null)) {
                 refuse(current, containerRunning);
             }
             refusing.set(false);
@@ -57,6 +58,22 @@ public final class MessageGate {
                 messages.end();
             }
         }
+    }
+
+    /**
+     * Repeats the admission of a message that has failed on the lease or its state. This time a draining term refuses it too,
+     * because a state that was replaced or edited fails commits while the lease is still held.
+     *
+     * @param admit calls {@link #enter}, and reports a refusal in the container's own way
+     */
+    public void readmit(Runnable admit) {
+        readmitting.set(true);
+        try {
+            admit.run();
+        } finally {
+            readmitting.remove();
+        }
+        leave();
     }
 
     public void leave() {

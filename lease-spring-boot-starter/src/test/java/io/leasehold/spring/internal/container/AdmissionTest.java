@@ -1,19 +1,23 @@
 package io.leasehold.spring.internal.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
+import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
 import io.leasehold.spring.LeaderLifecycleTest;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.state.StateFenceException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -79,6 +83,46 @@ class AdmissionTest {
         assertThat(followers.admission().beginCall()).isFalse();
         stopped.countDown();
         draining.close();
+    }
+
+    @Test
+    void aMessageThatFailsOnTheStateOfADrainingTermIsRefused() {
+        CompletableFuture<Void> stopped = new CompletableFuture<>();
+        try (LeaderLease draining = new LeaderLease(
+                LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build(), MemoryStores.lease(), null)) {
+            draining.addListener(new LeaseListener() {
+                @Override
+                public void onAcquired(Lease begun) {}
+
+                @Override
+                public void onSurrendered(Lease ended, SurrenderReason reason) {
+                    stopped.join();
+                }
+            });
+            draining.start();
+            await().until(() -> draining.isHeld() && draining.counts().acquired() == 1);
+            ContainerGroup group = new ContainerGroup(draining, 1, Runnable::run);
+            group.beginTerm(draining.current().orElseThrow());
+            ContainerAdapter container =
+                    Internals.adapterOf(new ListenerContainer("orders", new FakeContainer("orders")));
+            container.gate().join(group);
+            StateFenceException edited = new StateFenceException("state", 1);
+
+            container.admit();
+            try {
+                // In a healthy term, the exception is from another lease and goes to the error handler.
+                container.refuseIfTermEnded(edited);
+                draining.stepDown();
+                container.refuseIfTermEnded(new IllegalStateException("an ordinary failure"));
+                assertThat(group.status().refusedMessages()).isZero();
+
+                assertThatThrownBy(() -> container.refuseIfTermEnded(edited)).isInstanceOf(NotHolderException.class);
+                assertThat(group.status().refusedMessages()).isOne();
+            } finally {
+                container.gate().leave();
+                stopped.complete(null);
+            }
+        }
     }
 
     @Test
