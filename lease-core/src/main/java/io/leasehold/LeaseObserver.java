@@ -62,11 +62,7 @@ public interface LeaseObserver {
         /** The end of a term: from the surrender until the lease is released, its work has stopped or its deadline has passed. */
         DRAIN;
 
-        /**
-         * How it can end.
-         *
-         * @return all outcomes, the desired one first
-         */
+        /** {@return the possible outcomes, the desired one first} */
         public List<Outcome> outcomes() {
             return switch (this) {
                 case ACQUIRE ->

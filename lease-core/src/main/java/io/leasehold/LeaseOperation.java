@@ -21,11 +21,7 @@ public enum LeaseOperation {
     /** See {@link Operation#DRAIN}. */
     DRAIN;
 
-    /**
-     * How this operation can end.
-     *
-     * @return the possible outcomes
-     */
+    /** {@return the possible outcomes} */
     public List<LeaseOutcome> outcomes() {
         return Operation.valueOf(name()).outcomes().stream()
                 .map(outcome -> LeaseOutcome.valueOf(outcome.name()))

@@ -21,10 +21,6 @@ public sealed interface LeasePhase permits Phase {
     /** Same as {@link Phase#CLOSED}. */
     Phase CLOSED = Phase.CLOSED;
 
-    /**
-     * The constant's name.
-     *
-     * @return the name, as declared
-     */
+    /** {@return the constant's name} */
     String name();
 }

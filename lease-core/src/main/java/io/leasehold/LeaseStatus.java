@@ -115,20 +115,14 @@ public record LeaseStatus(
                 "");
     }
 
-    /**
-     * Who led when, as the lease showed it last: up to 20 terms.
-     *
-     * @return the terms, the newest last; empty where the lease could not be read, or tells of none
-     */
+    /** {@return up to 20 recent terms, the newest last} Empty if the lease could not be read, or has no history. */
     public List<Term> terms() {
         return TermHistory.read(history);
     }
 
     /**
-     * What this process is to the lease, in a word.
-     *
-     * @return {@code leader} until its term is over and its work has stopped, or {@code standby}, or {@code none} where it
-     *     does not contend
+     * {@return this process's role in one word} It is {@code leader} until the term is over and its work has stopped,
+     * {@code standby} otherwise, and {@code none} if the lease isn't started.
      */
     public String role() {
         return switch (phase()) {

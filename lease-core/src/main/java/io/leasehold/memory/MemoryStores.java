@@ -10,20 +10,12 @@ import io.leasehold.store.LeaseStore;
 public final class MemoryStores {
     private MemoryStores() {}
 
-    /**
-     * A lease that nobody has held.
-     *
-     * @return its store; its location begins with {@code memory:}
-     */
+    /** {@return a new, unused lease store} Its location begins with {@code memory:}. */
     public static LeaseStore lease() {
         return new MemoryLeaseStore();
     }
 
-    /**
-     * A state that nobody has opened, without entries.
-     *
-     * @return its store
-     */
+    /** {@return a new, empty state store} */
     public static StateStore state() {
         return new MemoryStateStore();
     }

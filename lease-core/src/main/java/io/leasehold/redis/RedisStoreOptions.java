@@ -23,11 +23,7 @@ public record RedisStoreOptions(String keyPrefix, Duration timeout) {
         RedisStores.Options unused = new RedisStores.Options(keyPrefix, timeout);
     }
 
-    /**
-     * The default options.
-     *
-     * @return the prefix {@code lease:} and a timeout of two seconds
-     */
+    /** {@return the prefix {@code lease:} and a timeout of two seconds} */
     public static RedisStoreOptions defaults() {
         return new RedisStoreOptions("lease:", Duration.ofSeconds(2));
     }

@@ -101,11 +101,7 @@ public abstract class ConditionalStateStore implements StateStore {
         }
     }
 
-    /**
-     * The database that the state is in, if its transactions can include a write of the state.
-     *
-     * @return null where there is none
-     */
+    /** {@return the state's database, or null if transactions can't include the state} */
     protected @Nullable Database database() {
         return null;
     }
@@ -122,11 +118,7 @@ public abstract class ConditionalStateStore implements StateStore {
         return database != null && database.isReachedBy(connection);
     }
 
-    /**
-     * The size above which the state may not grow.
-     *
-     * @return the number of bytes of all entries, as a JSON object in UTF-8
-     */
+    /** {@return the maximum size of the entries, in bytes of a JSON object in UTF-8} */
     protected long sizeLimit() {
         return Long.MAX_VALUE;
     }
@@ -134,11 +126,7 @@ public abstract class ConditionalStateStore implements StateStore {
     /** A database whose transactions can include a write of the state. Every method may throw a {@link StateStoreException}. */
     public interface Database {
 
-        /**
-         * Where the connections of those transactions come from.
-         *
-         * @return the data source
-         */
+        /** {@return the source of the transactions' connections} */
         DataSource dataSource();
 
         /**

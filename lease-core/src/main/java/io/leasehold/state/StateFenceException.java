@@ -46,20 +46,12 @@ public class StateFenceException extends RuntimeException {
         this.foreignChange = true;
     }
 
-    /**
-     * The epoch that owns the state.
-     *
-     * @return its number, as seen when the write was refused
-     */
+    /** {@return the epoch that owned the state when the write was refused} */
     public long foundEpoch() {
         return foundEpoch;
     }
 
-    /**
-     * Whether somebody changed the state who was not its leader.
-     *
-     * @return false where a successor has opened it
-     */
+    /** {@return true if the state was changed externally, and false if a successor has opened it} */
     public boolean isForeignChange() {
         return foreignChange;
     }

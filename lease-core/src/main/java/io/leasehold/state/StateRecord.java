@@ -27,11 +27,7 @@ public record StateRecord(String leaseId, String holder, long epoch, long sequen
         entries = Map.copyOf(entries);
     }
 
-    /**
-     * Which write left this state.
-     *
-     * @return its epoch and sequence
-     */
+    /** {@return the epoch and the sequence of this write} */
     public StateVersion version() {
         return new StateVersion(epoch, sequence);
     }

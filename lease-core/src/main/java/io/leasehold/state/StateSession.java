@@ -45,27 +45,15 @@ public interface StateSession {
      */
     void verify();
 
-    /**
-     * Which write was acknowledged last.
-     *
-     * @return the version of the state that a successor has to find at least
-     */
+    /** {@return the version of the last acknowledged write} A successor has to find at least this version. */
     StateVersion version();
 
-    /**
-     * The database that the state is in.
-     *
-     * @return the source of its connections; null where it is in none, and {@link #join} cannot be called
-     */
+    /** {@return the state's database, or null if it has none} Without one, {@link #join} can't be called. */
     default @Nullable DataSource database() {
         return null;
     }
 
-    /**
-     * The size above which the state may not grow.
-     *
-     * @return the number of bytes of all entries, as a JSON object in UTF-8
-     */
+    /** {@return the maximum size of the entries, in bytes of a JSON object in UTF-8} */
     default long sizeLimit() {
         return Long.MAX_VALUE;
     }

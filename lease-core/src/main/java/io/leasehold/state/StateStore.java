@@ -83,10 +83,6 @@ public interface StateStore {
     @Deprecated
     default void rehearse() {}
 
-    /**
-     * Where the state is, for messages and logs.
-     *
-     * @return a path or an address without secrets
-     */
+    /** {@return a path or an address for messages and logs} It must not contain secrets. */
     String location();
 }

@@ -60,11 +60,7 @@ public interface Transactions {
     /** The state of one term, as a transaction sees it. */
     interface TermState {
 
-        /**
-         * The database that the state is in.
-         *
-         * @return the source of its connections; null where it is in none
-         */
+        /** {@return the state's database, or null if it has none} */
         @Nullable
         DataSource database();
 
@@ -94,11 +90,7 @@ public interface Transactions {
          */
         default void restore(Connection connection) {}
 
-        /**
-         * The entries without any that a transaction under way has changed.
-         *
-         * @return an unmodifiable map
-         */
+        /** {@return the entries without the changes of open transactions, as an unmodifiable map} */
         Map<String, String> acknowledged();
 
         /**

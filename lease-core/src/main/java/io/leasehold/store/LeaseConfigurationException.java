@@ -72,29 +72,17 @@ public class LeaseConfigurationException extends RuntimeException {
         return new LeaseConfigurationException(setting, setting + " is " + value + ": " + rule + ".", action, null);
     }
 
-    /**
-     * The setting whose value breaks a rule.
-     *
-     * @return its name in kebab case, or null where it is no single setting
-     */
+    /** {@return the invalid setting in kebab case, or null if the problem isn't a single setting} */
     public @Nullable String setting() {
         return setting;
     }
 
-    /**
-     * What is wrong.
-     *
-     * @return a sentence
-     */
+    /** {@return a sentence that says what is wrong} */
     public String problem() {
         return problem;
     }
 
-    /**
-     * What to do.
-     *
-     * @return one or more sentences
-     */
+    /** {@return one or more sentences that say what to do} */
     public String action() {
         return action;
     }

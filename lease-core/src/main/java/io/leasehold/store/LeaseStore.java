@@ -116,11 +116,7 @@ public interface LeaseStore extends AutoCloseable {
     @Deprecated
     default void rehearse() throws LeaseStoreException {}
 
-    /**
-     * Where the lease is, for messages and logs.
-     *
-     * @return a path or an address without secrets
-     */
+    /** {@return a path or an address for messages and logs} It must not contain secrets. */
     String location();
 
     /** Gives back what is kept from call to call, such as a connection. Later calls work, and keep nothing. */

@@ -45,11 +45,7 @@ public class LeaseStoreException extends Exception {
         this.retryAfter = retryAfter;
     }
 
-    /**
-     * How long the server asks to be left alone.
-     *
-     * @return the time from the failure on; zero where the server named none
-     */
+    /** {@return the delay that the server has asked for after this failure, or zero} */
     public Duration retryAfter() {
         return retryAfter;
     }

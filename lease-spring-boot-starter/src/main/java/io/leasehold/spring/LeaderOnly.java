@@ -41,10 +41,6 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 public @interface LeaderOnly {
 
-    /**
-     * The lease that has to be held.
-     *
-     * @return a lease's name; needed only if the application has several leases
-     */
+    /** {@return the name of the lease that has to be held} It is needed only with several leases. */
     String value() default "";
 }

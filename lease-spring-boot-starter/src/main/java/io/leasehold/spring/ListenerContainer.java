@@ -45,9 +45,7 @@ public class ListenerContainer {
     }
 
     /**
-     * The name of this container in {@code lease.listeners}, in logs and in the health details.
-     *
-     * @return the listener's id or the bean's name
+     * {@return the listener's id or the bean's name} It is used in {@code lease.listeners}, logs and health details.
      */
     public final String name() {
         return name;
@@ -74,20 +72,12 @@ public class ListenerContainer {
         // SmartLifecycle has no setter for its auto-startup.
     }
 
-    /**
-     * Whether the context would start the container although it is held back.
-     *
-     * @return true to have the application refused at the start
-     */
+    /** {@return whether the context would start the container despite {@link #holdBack()}} If so, the start fails. */
     protected boolean startsByItself() {
         return lifecycle.isAutoStartup();
     }
 
-    /**
-     * Whether the container runs.
-     *
-     * @return false as soon as a stop has begun
-     */
+    /** {@return whether the container runs} It is false as soon as a stop has begun. */
     protected boolean isRunning() {
         return lifecycle.isRunning();
     }
@@ -117,11 +107,7 @@ public class ListenerContainer {
         lifecycle.stop(whenStopped);
     }
 
-    /**
-     * How many messages are being handled.
-     *
-     * @return the calls of {@link #enter()} without their {@link #leave()}
-     */
+    /** {@return the number of messages between {@link #enter()} and {@link #leave()}} */
     protected int inFlight() {
         return gate.messages().count();
     }
@@ -169,11 +155,7 @@ public class ListenerContainer {
         return (L) new ListenerGuard(adapter()).proxy(listener, customizer);
     }
 
-    /**
-     * The guard alone, for a proxy that the container has made.
-     *
-     * @return the advice to add first
-     */
+    /** {@return the guard as an advice} Add it first to a proxy that the container has created. */
     protected final MethodInterceptor guard() {
         return new ListenerGuard(adapter());
     }

@@ -24,10 +24,6 @@ public sealed interface ListenersStage permits Stage {
     /** Same as {@link Stage#STOP_NOT_CONFIRMED}. */
     Stage STOP_NOT_CONFIRMED = Stage.STOP_NOT_CONFIRMED;
 
-    /**
-     * The constant's name.
-     *
-     * @return the name, as declared
-     */
+    /** {@return the constant's name} */
     String name();
 }

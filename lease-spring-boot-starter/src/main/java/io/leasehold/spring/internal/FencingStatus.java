@@ -4,10 +4,6 @@ import java.util.Optional;
 
 /** Whether the leader's transactions are fenced. */
 public interface FencingStatus {
-    /**
-     * Describes the status, without I/O.
-     *
-     * @return a text that starts with "fenced", "not fenced" or "partly fenced"; empty while that is unknown
-     */
+    /** A text that starts with "fenced", "not fenced" or "partly fenced"; empty while unknown. Needs no I/O. */
     Optional<String> describe();
 }

@@ -4,10 +4,6 @@ import java.util.stream.Stream;
 
 /** A listener container that can tell which listeners it calls. */
 public interface ListenerOwner {
-    /**
-     * The listeners and their visible delegates.
-     *
-     * @return the objects, or proxies of them
-     */
+    /** The listeners and their visible delegates, or proxies of them. */
     Stream<?> listeners();
 }

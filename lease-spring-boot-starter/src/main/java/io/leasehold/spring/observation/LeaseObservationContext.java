@@ -25,47 +25,27 @@ public final class LeaseObservationContext extends Observation.Context {
         this.epoch = epoch;
     }
 
-    /**
-     * What is observed.
-     *
-     * @return the operation
-     */
+    /** {@return the observed operation} */
     public LeaseOperation getOperation() {
         return operation;
     }
 
-    /**
-     * The lease's name.
-     *
-     * @return the name from the settings
-     */
+    /** {@return the lease's name} */
     public String getLease() {
         return lease;
     }
 
-    /**
-     * The id of this contender.
-     *
-     * @return unique for each start of each lease object
-     */
+    /** {@return this instance's holder id, which is new for each start of a lease} */
     public String getHolder() {
         return holder;
     }
 
-    /**
-     * The term that the operation belongs to, or that is claimed.
-     *
-     * @return the epoch
-     */
+    /** {@return the epoch that the operation belongs to, or that it claims} */
     public long getEpoch() {
         return epoch;
     }
 
-    /**
-     * How it ended.
-     *
-     * @return one of the operation's outcomes; null while it is under way
-     */
+    /** {@return one of the operation's outcomes, or null while it is running} */
     public @Nullable LeaseOutcome getOutcome() {
         return outcome;
     }

@@ -141,20 +141,12 @@ public final class TestLease {
                 .join();
     }
 
-    /**
-     * What the lease is kept in.
-     *
-     * @return a store in memory
-     */
+    /** {@return the lease store, which is in memory} */
     public LeaseStore leaseStore() {
         return store;
     }
 
-    /**
-     * What the state is kept in. {@link StateStore#snapshot()} tells what has been committed.
-     *
-     * @return a store in memory
-     */
+    /** {@return the state store, which is in memory} {@link StateStore#snapshot()} shows what was committed. */
     public StateStore stateStore() {
         return states;
     }
