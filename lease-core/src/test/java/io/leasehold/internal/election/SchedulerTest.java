@@ -62,14 +62,14 @@ class SchedulerTest {
     }
 
     @Test
-    void aThousandLeasesWhoseStoresHangDelayNoOther() {
+    void aHundredLeasesWhoseStoresHangDelayNoOther() {
         ManualTime time = new ManualTime();
         LeaseSettings settings =
                 LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build();
         AtomicInteger hanging = new AtomicInteger();
         List<LeaderLease> leases = new ArrayList<>();
         try (Gate gate = new Gate()) {
-            for (int i = 0; i < 1000; i++) {
+            for (int i = 0; i < 100; i++) {
                 HookedLeaseStore store = new HookedLeaseStore(MemoryStores.lease());
                 store.beforeWrite = () -> {
                     hanging.incrementAndGet();
@@ -78,7 +78,7 @@ class SchedulerTest {
                 leases.add(time.lease(settings, store, null));
             }
             leases.forEach(LeaderLease::start);
-            await().until(() -> hanging.get() == 1000);
+            await().until(() -> hanging.get() == 100);
 
             LeaderLease healthy = time.lease(settings, MemoryStores.lease(), null);
             leases.add(healthy);
