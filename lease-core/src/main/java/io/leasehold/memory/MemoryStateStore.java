@@ -2,7 +2,11 @@ package io.leasehold.memory;
 
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
+import io.leasehold.state.StateStore;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * process. Safe for use by several threads.
  */
 public final class MemoryStateStore extends ConditionalStateStore {
+    private final Map<Integer, StateStore> partitions = new ConcurrentHashMap<>();
     private @Nullable StateRecord current;
 
     /** Creates an empty store, as {@link MemoryStores#state()} does. */
@@ -28,6 +33,11 @@ public final class MemoryStateStore extends ConditionalStateStore {
             current = next;
         }
         return asExpected;
+    }
+
+    @Override
+    public Optional<StateStore> partition(int number) {
+        return Optional.of(partitions.computeIfAbsent(number, unused -> new MemoryStateStore()));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.leasehold.state;
 
 import java.sql.Connection;
 import java.util.Map;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +73,19 @@ public interface StateStore {
      */
     default boolean isReachedBy(Connection connection) {
         return false;
+    }
+
+    /**
+     * A separate state for one partition, in the same place as this state. A commit to it costs the same however many
+     * partitions there are. Asked only of the state of the first member lease, {@code <name>-0}. Does no I/O.
+     *
+     * <p>The partition's state must survive the deletion of this one. A store that wraps another should forward this method.
+     *
+     * @param number the partition, from 0
+     * @return by default empty, which keeps the checkpoints in the states of the member leases
+     */
+    default Optional<StateStore> partition(int number) {
+        return Optional.empty();
     }
 
     /**

@@ -1,7 +1,10 @@
 package io.leasehold.store;
 
 import java.io.Closeable;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A place that holds one lease.
@@ -53,6 +56,34 @@ public interface LeaseStore extends AutoCloseable {
      * @throws LeaseStoreException when it cannot be told what is there
      */
     LeaseSnapshot read() throws LeaseStoreException;
+
+    /**
+     * Reads several leases with as few requests as possible. Instances that share partitions poll their member leases with
+     * it. Unlike {@link #read()}, it may answer from a cache that the server keeps up to date.
+     *
+     * @param leases any stores, usually of the same kind and server as this one
+     * @return what {@link #read()} would return for each, in the same order
+     * @throws LeaseStoreException if one of them can't be read
+     */
+    default List<LeaseSnapshot> readAll(List<LeaseStore> leases) throws LeaseStoreException {
+        List<LeaseSnapshot> found = new ArrayList<>();
+        for (LeaseStore lease : leases) {
+            found.add(lease.read());
+        }
+        return found;
+    }
+
+    /**
+     * Lists the member leases that exist beside this one, which is the first, {@code <name>-0}. An instance that starts finds
+     * the others with it, even if the leases with lower numbers were deleted.
+     *
+     * @return the highest {@code n} for which the lease {@code <name>-<n>} has been claimed, or 0; by default empty, which
+     *     means that the store can't list its leases
+     * @throws LeaseStoreException if the listing fails
+     */
+    default OptionalInt highestMember() throws LeaseStoreException {
+        return OptionalInt.empty();
+    }
 
     /**
      * Gives an entirely new lease its random id. Does nothing where another process was faster.
