@@ -6,6 +6,7 @@ import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -14,30 +15,55 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one partition: a part of that of its seat. Nothing is committed once the partition has been given away, not even
- * by a transaction that began before.
+ * The checkpoints of one partition: the entries with its prefix, in its record or in the state of its member lease. Nothing is
+ * committed once the work has stopped, not even by a transaction that began before.
  */
 final class PartitionState extends TransactionalState {
-    private final Partition partition;
-    private final Transactions.TermState seat;
+    private final OwnedPartition partition;
+    private final Transactions.TermState stored;
+    private final PendingAssignments pending;
+    private final InFlight commits;
     private final String prefix;
-    private final InFlight commits = new InFlight();
 
-    PartitionState(Partition partition, Transactions.TermState seat, Transactions transactions) {
+    /** @param pending what every commit to the stored state has to repeat */
+    PartitionState(
+            OwnedPartition partition,
+            Transactions.TermState stored,
+            PendingAssignments pending,
+            InFlight commits,
+            Transactions transactions) {
         super(transactions);
         this.partition = partition;
-        this.seat = seat;
-        this.prefix = SeatState.prefix(partition.number());
+        this.stored = stored;
+        this.pending = pending;
+        this.commits = commits;
+        this.prefix = MemberState.prefix(partition.number());
     }
 
-    /** Waits for the commits that are under way, and refuses any other. */
-    void seal() {
-        commits.close();
+    /** The entries of one partition, without its prefix. */
+    static Map<String, String> select(Map<String, String> entries, int partition) {
+        String prefix = MemberState.prefix(partition);
+        Map<String, String> own = new HashMap<>();
+        entries.forEach((key, value) -> {
+            if (key.startsWith(prefix)) {
+                own.put(key.substring(prefix.length()), value);
+            }
+        });
+        return Map.copyOf(own);
+    }
+
+    /** Makes these entries the only ones, in no transaction. */
+    void replace(Map<String, String> entries) {
+        Set<String> removals = new HashSet<>(acknowledged().keySet());
+        removals.removeAll(entries.keySet());
+        commitAlone(entries, removals);
     }
 
     @Override
     protected void requireUsable(String action) {
-        partition.requireHeld();
+        if (!partition.isHeld()) {
+            throw new NotHolderException(partition + " is not held by this instance any more");
+        }
     }
 
     @Override
@@ -52,56 +78,50 @@ final class PartitionState extends TransactionalState {
 
     @Override
     public @Nullable DataSource database() {
-        return seat.database();
+        return stored.database();
     }
 
     @Override
     public boolean isReachedBy(Connection connection) {
-        return seat.isReachedBy(connection);
+        return stored.isReachedBy(connection);
     }
 
     @Override
     public void tag(Connection transaction) {
-        seat.tag(transaction);
+        stored.tag(transaction);
     }
 
     @Override
     public void restore(Connection connection) {
-        seat.restore(connection);
+        stored.restore(connection);
     }
 
     @Override
     public Map<String, String> acknowledged() {
-        Map<String, String> own = new HashMap<>();
-        seat.acknowledged().forEach((key, value) -> {
-            if (key.startsWith(prefix)) {
-                own.put(key.substring(prefix.length()), value);
-            }
-        });
-        return Map.copyOf(own);
+        return select(stored.acknowledged(), partition.number());
     }
 
     @Override
     public void checkCommit(Map<String, String> entries, Set<String> removals) {
-        partition.requireHeld();
-        seat.checkCommit(prefixed(entries), prefixed(removals));
+        requireUsable("commit");
+        stored.checkCommit(prefixed(entries), prefixed(removals));
     }
 
     @Override
     public void commitAlone(Map<String, String> entries, Set<String> removals) {
-        commitWith(seat::commitAlone, entries, removals);
+        commitWith(stored::commitAlone, entries, removals);
     }
 
     @Override
     public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
-        commitWith(seat::commitAfterTransaction, entries, removals);
+        commitWith(stored::commitAfterTransaction, entries, removals);
     }
 
     private void commitWith(
             BiConsumer<Map<String, String>, Set<String>> commit, Map<String, String> entries, Set<String> removals) {
         enter();
         try {
-            boolean unused = partition.term().unsettled().repeat(prefixed(entries), all -> {
+            boolean unused = pending.repeat(prefixed(entries), all -> {
                 commit.accept(all, prefixed(removals));
                 return true;
             });
@@ -115,10 +135,7 @@ final class PartitionState extends TransactionalState {
         enter();
         Transactions.Ending ending;
         try {
-            ending = partition
-                    .term()
-                    .unsettled()
-                    .repeat(prefixed(entries), all -> seat.join(transaction, all, prefixed(removals)));
+            ending = pending.repeat(prefixed(entries), all -> stored.join(transaction, all, prefixed(removals)));
         } catch (RuntimeException | Error e) {
             commits.end();
             throw e;
@@ -134,7 +151,7 @@ final class PartitionState extends TransactionalState {
 
     private void enter() {
         if (!commits.tryBegin()) {
-            throw new NotHolderException(partition + ": cannot commit, it was given to another instance");
+            throw new NotHolderException(partition + ": cannot commit, its work has stopped");
         }
     }
 

@@ -8,12 +8,13 @@ import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -23,21 +24,16 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.helpers.NOPLogger;
 
 /**
- * Spreads work in a number of partitions over all instances. Each partition is worked on by one instance at a time, and each
- * instance gets its share. Safe for use by several threads.
+ * Spreads work in a number of partitions over all instances. One instance at a time works on each partition, and each instance
+ * gets its share. Thread-safe.
  *
- * <p>An instance that joins gets its share from the others, one partition after the other, as soon as their work has stopped. If
- * an instance leaves or fails, another one takes over its partitions, and shares them out. Nothing moves while nothing changes.
+ * <p>An instance that joins gets its share from the others, as soon as their work on each partition has stopped. If an instance
+ * leaves or fails, its partitions go straight to their next owners. A partition whose work can't begin goes to another instance.
+ * Nothing else moves.
  */
 public final class Partitions implements AutoCloseable {
-    /** More would make the state of a seat too large to be written with each commit. */
+    /** The state of a member lease can hold an assignment for each partition, and is written whole with each transfer. */
     private static final int MOST = 10_000;
-
-    /** The log names no more partitions than these at a time. */
-    private static final int MOST_NAMED = 100;
-
-    /** One may fail while another instance begins a term. */
-    private static final int LOOKS_BEFORE_WARNING = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
@@ -48,7 +44,8 @@ public final class Partitions implements AutoCloseable {
     public interface Handler {
 
         /**
-         * Starts the work on a partition, and returns. After an exception, {@link #end} is called, and this again later.
+         * Starts the work on a partition, and returns. After an exception, {@link #end} is called, and this again later, here or
+         * on another instance.
          * Transactions on the calling thread are fenced, as in {@link Partitions#forEach}.
          *
          * @param partition the partition
@@ -79,8 +76,8 @@ public final class Partitions implements AutoCloseable {
      * @param total how many partitions there are
      * @param held how many this instance works on
      * @param share how many this instance should have
-     * @param free how many no instance has; they are taken over soon
-     * @param moved how many this instance has given to others since the start
+     * @param free how many have no running owner, or one that can't begin their work
+     * @param moved how many this instance has stopped and transferred to others since the start
      * @param instances the numbers of the partitions that each instance has, by an id that begins with the holder prefix
      * @param failure why the partitions haven't been shared with the others for a while; null if they are
      */
@@ -106,15 +103,11 @@ public final class Partitions implements AutoCloseable {
     private Supplier<String> note = () -> "";
     private Logger log = LOG;
     private boolean isHint;
-    private volatile @Nullable Spread spread;
+    private boolean wantsRecords = true;
+    private Duration stuckAfter = Duration.ofMinutes(1);
+    private boolean started;
+    private volatile @Nullable Poller poller;
     private volatile Renewals renewals = new Renewals(List.of(), 0);
-    /** The partitions that the last look has found here, and those that the log tells of. */
-    private List<Integer> seen = List.of();
-
-    private List<Integer> told = List.of();
-    private int failures;
-    private volatile @Nullable String failure;
-    private volatile @Nullable Thread looking;
 
     /**
      * Creates the partitions. {@link #start()} makes this instance take part.
@@ -179,8 +172,7 @@ public final class Partitions implements AutoCloseable {
      * @return the text of each instance, by the id that it has in {@link Status#instances()}
      */
     public Map<String, String> notes() {
-        Spread now = spread;
-        return now == null ? Map.of() : now.notes();
+        return overview().notes();
     }
 
     /**
@@ -190,6 +182,33 @@ public final class Partitions implements AutoCloseable {
     public synchronized void useAsHint() {
         log = NOPLogger.NOP_LOGGER;
         isHint = true;
+    }
+
+    /**
+     * Keeps the checkpoints in the states of the member leases, from the next start on. Otherwise each partition gets a record of
+     * its own once all instances support that, and older releases can't work on the partitions any more. Has no effect after
+     * that switch.
+     */
+    public synchronized void postponeRecords() {
+        wantsRecords = false;
+    }
+
+    /**
+     * Sets how long a call of the handler or an action of {@link #forEach} may take before it is one of the {@link #problems()},
+     * from the next start on. The call is not interrupted.
+     *
+     * @param time from 1 ms to 365 days; by default one minute
+     * @throws LeaseConfigurationException if the time is out of that range
+     */
+    public synchronized void reportStuckAfter(Duration time) {
+        if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(365)) > 0) {
+            throw LeaseConfigurationException.ofSetting(
+                    "stuck-after",
+                    time.toString(),
+                    "it must be between 1 ms and 365 days",
+                    "Choose a time in that range.");
+        }
+        stuckAfter = time;
     }
 
     /**
@@ -218,115 +237,60 @@ public final class Partitions implements AutoCloseable {
      * @throws LeaseStoreException if one of the leases can't be used
      */
     public void check() throws LeaseStoreException {
+        ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {});
         boolean used = true;
         for (int number = 0; used; number++) {
-            LeaseSettings member = settings.named(settings.name() + "-" + number);
-            Stores opened = stores.apply(member);
-            new LeaderLease(member, opened.lease(), opened.state()).check();
+            Stores opened = store.storesOf(number);
+            new LeaderLease(store.settingsOf(number), opened.lease(), opened.state()).check();
             used = number == 0 || opened.lease().read().epoch() > 0;
         }
     }
 
     /** Takes part, and returns at once. Does nothing if this instance does already. Allowed again after a close. */
     public synchronized void start() {
-        if (looking != null) {
+        if (started) {
             return;
         }
         List<LeaderLease> leases = new CopyOnWriteArrayList<>();
         renewals = new Renewals(leases, unverifiedRenews());
-        Consumer<LeaderLease> prepare = preparation.andThen(leases::add);
         Transactions known = transactions;
+        Consumer<LeaderLease> defaults = lease -> {
+            lease.joinTransactions(known);
+            lease.logWarningsOnly();
+        };
+        MemberStore store = new ConfiguredMemberStore(
+                settings, stores, defaults.andThen(preparation).andThen(leases::add));
         Supplier<String> said = note;
-        String id = newId();
-        Spread started = new Spread(
+        // As long as a holder's id, and as unlike any other.
+        String id = settings.holderPrefix() + UUID.randomUUID().toString().substring(23);
+        Poller next = new Poller(
+                this::setup,
+                setup -> new Rebalancer(setup, () -> new MemberState.Member(id, weight, said.get()), store),
+                log);
+        Poller before = poller;
+        if (before != null) {
+            next.rebalancer().continueFrom(before.rebalancer());
+        }
+        poller = next;
+        log.info("{}: {} shares {} partitions with the other instances", settings.name(), id, count);
+        next.start();
+        started = true;
+    }
+
+    private Setup setup(Runnable requestPoll) {
+        return new Setup(
                 settings.name(),
                 count,
-                isHint ? 0 : count,
-                () -> new SeatState.Member(id, weight, said.get()),
-                (number, own) -> seat(number, own, prepare, known),
+                isHint,
+                wantsRecords,
+                settings.renewInterval().toNanos(),
+                settings.ttl().toNanos(),
+                stuckAfter.toNanos(),
                 handler,
+                transactions,
                 Workers.SHARED,
-                known,
-                this::lookSoon);
-        Spread before = spread;
-        if (before != null) {
-            started.continueFrom(before);
-        }
-        spread = started;
-        Thread thread = Workers.daemons("lease-partitions").newThread(() -> Workers.repeat(() -> round(started)));
-        log.info("{}: {} shares {} partitions with the other instances", settings.name(), id, count);
-        looking = thread;
-        seen = List.of();
-        told = List.of();
-        failures = 0;
-        try {
-            thread.start();
-        } catch (OutOfMemoryError e) {
-            looking = null;
-            throw e;
-        }
-    }
-
-    /** As long as a holder's id, and as unlike any other. */
-    private String newId() {
-        return settings.holderPrefix() + UUID.randomUUID().toString().substring(23);
-    }
-
-    private Seat seat(int number, LeaseSeat.Owner owner, Consumer<LeaderLease> prepare, Transactions known) {
-        LeaseSettings own = settings.named(settings.name() + "-" + number);
-        Stores kept = stores.apply(own);
-        LeaderLease lease = new LeaderLease(own, kept.lease(), kept.state());
-        lease.joinTransactions(known);
-        lease.logWarningsOnly();
-        prepare.accept(lease);
-        return new LeaseSeat(number, kept, lease, owner);
-    }
-
-    private void lookSoon() {
-        LockSupport.unpark(looking);
-    }
-
-    /** Looks once and rests; returns whether to go on. */
-    private boolean round(Spread started) {
-        long restNs = settings.renewInterval().toNanos() / Spread.LOOKS_PER_RENEWAL;
-        try {
-            if (started.look()) {
-                restNs = Math.min(restNs, Spread.SHORT_REST_NS);
-            } else {
-                tellWhatIsHeld(started.held());
-            }
-            if (failures >= LOOKS_BEFORE_WARNING) {
-                LOG.info("{}: the partitions are shared with the other instances again", settings.name());
-            }
-            failures = 0;
-            failure = null;
-        } catch (RuntimeException e) {
-            if (++failures >= LOOKS_BEFORE_WARNING) {
-                failure = String.valueOf(e.getMessage());
-            }
-            if (failures == LOOKS_BEFORE_WARNING) {
-                LOG.warn(
-                        "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
-                        settings.name(),
-                        failure);
-            }
-            LOG.debug("{}: the partitions could not be shared", settings.name(), e);
-        }
-        if (looking == Thread.currentThread()) {
-            LockSupport.parkNanos(this, restNs);
-        }
-        return looking == Thread.currentThread();
-    }
-
-    /** Once for a change, when no more seems to come. */
-    private void tellWhatIsHeld(List<Partition> held) {
-        List<Integer> now = held.stream().map(Partition::number).toList();
-        if (now.equals(seen) && !now.equals(told)) {
-            String numbers = now.isEmpty() || now.size() > MOST_NAMED ? "" : ": " + now;
-            log.info("{}: this instance works on {} of {} partitions{}", settings.name(), now.size(), count, numbers);
-            told = now;
-        }
-        seen = now;
+                System::nanoTime,
+                requestPoll);
     }
 
     /**
@@ -335,14 +299,15 @@ public final class Partitions implements AutoCloseable {
      * @return a snapshot, in the order of their numbers
      */
     public List<Partition> held() {
-        Spread now = spread;
-        return now == null ? List.of() : now.held();
+        Poller now = poller;
+        return now == null ? List.of() : now.rebalancer().held();
     }
 
     /**
      * Does something for each partition that this instance works on, one after the other. A partition goes to another instance
      * only after the action for it has returned. If the action throws for one partition, it still runs for the
-     * others, and then the exception is thrown.
+     * others, and then the exception is thrown. An action that hangs blocks the others; {@link #forEach(Executor, Consumer)}
+     * avoids that.
      *
      * @param action what to do; partitions that are to go away meanwhile are left out
      */
@@ -350,7 +315,7 @@ public final class Partitions implements AutoCloseable {
         RuntimeException failure = null;
         for (Partition partition : held()) {
             try {
-                partition.use(action);
+                partition.owned().run(action);
             } catch (RuntimeException e) {
                 if (failure == null) {
                     failure = e;
@@ -365,13 +330,110 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
+     * Submits an action for each partition that this instance works on, and returns without waiting for them. A partition goes
+     * to another instance only after its action has returned. An exception of an action is logged.
+     *
+     * <p>A partition is skipped while the same action is still queued or running for it. So an action that hangs takes one
+     * thread, and blocks no other partition. Two actions are the same if they are of the same class, as are those of one lambda
+     * expression.
+     *
+     * @param executor runs the actions; it must not discard any silently
+     * @param action what to do; partitions that are to go away meanwhile are left out
+     * @throws java.util.concurrent.RejectedExecutionException if the executor refuses an action; the next call submits it again
+     */
+    public void forEach(Executor executor, Consumer<Partition> action) {
+        held().forEach(partition -> partition.owned().submit(executor, action));
+    }
+
+    /**
      * How the partitions are spread. Costs no I/O.
      *
      * @return a snapshot
      */
     public Status status() {
-        Spread now = spread;
-        return now == null ? new Status(count, 0, 0, count, 0, Map.of(), failure) : now.status(failure);
+        Poller now = poller;
+        Overview seen = overview();
+        String failure = now == null ? null : now.failure();
+        int held = held().size();
+        // After a failure, others may have taken over what this instance had.
+        int share = failure == null ? seen.share() : held;
+        return new Status(
+                count,
+                held,
+                share,
+                seen.free(),
+                now == null ? 0 : now.rebalancer().moved(),
+                seen.instances(),
+                failure);
+    }
+
+    private Overview overview() {
+        Poller now = poller;
+        return now == null ? Overview.beforeFirstPoll(count) : now.rebalancer().overview();
+    }
+
+    /**
+     * The partitions whose work doesn't go on at this instance. Costs no I/O. A partition that has gone to another instance
+     * because it can't begin here is listed until another one has begun here, for 36 renew intervals at most.
+     *
+     * @return a snapshot, in the order of the partitions' numbers
+     */
+    public List<PartitionProblem> problems() {
+        Poller now = poller;
+        return now == null ? List.of() : now.rebalancer().problems();
+    }
+
+    /**
+     * Why some partitions can't be taken over until an operator acts: the state of their member lease is lost or damaged. Costs
+     * no I/O.
+     *
+     * @return the cause and the remedy; empty if there is no such partition
+     */
+    public Optional<String> stateFailure() {
+        return Optional.ofNullable(overview().stateFailure());
+    }
+
+    /**
+     * Reads the checkpoints of any partition from the store, whichever instance has it. They may be a moment old.
+     *
+     * @param partition the partition's number
+     * @return an unmodifiable map
+     * @throws IllegalArgumentException if there is no such partition
+     * @throws IllegalStateException if this instance doesn't take part
+     * @throws io.leasehold.state.StateStoreException if the checkpoints can't be read, or are lost
+     */
+    public Map<String, String> checkpoints(int partition) {
+        return rebalancerFor(partition).checkpoints(partition);
+    }
+
+    /**
+     * Replaces all checkpoints of a partition that this instance has. Its work stops, the entries are written, and the work
+     * begins again with a new epoch. This also works if the work can't begin, or if the checkpoints are lost. Blocks until the
+     * entries are durable, for a ttl at most, so the partition's own work must not call it. Joins no transaction.
+     *
+     * @param partition the partition's number
+     * @param entries the new checkpoints; empty to remove all
+     * @throws IllegalArgumentException if there is no such partition, or a key or value has no UTF-8 form
+     * @throws IllegalStateException if this instance doesn't take part
+     * @throws io.leasehold.NotHolderException if another instance has the partition, or its work doesn't stop in time; nothing
+     *     was written
+     * @throws io.leasehold.state.StateStoreException if the write has failed; its outcome is unknown
+     */
+    public void replaceCheckpoints(int partition, Map<String, String> entries) {
+        Replacements replacements = rebalancerFor(partition).replacements();
+        replacements.await(partition, replacements.submit(partition, entries));
+    }
+
+    private synchronized Rebalancer rebalancerFor(int partition) {
+        if (partition < 0 || partition >= count) {
+            throw new IllegalArgumentException(settings.name() + " has no partition " + partition
+                    + ". Choose a number from 0 to " + (count - 1) + ".");
+        }
+        Poller now = poller;
+        if (!started || now == null) {
+            throw new IllegalStateException("The partitions of " + settings.name() + " aren't started");
+        }
+        return now.rebalancer();
     }
 
     /**
@@ -402,40 +464,13 @@ public final class Partitions implements AutoCloseable {
     /** Stops the work on all partitions, waits for that, and lets the other instances take over at once. */
     @Override
     public void close() {
-        Thread thread;
-        Spread now;
+        Poller now;
         synchronized (this) {
-            thread = looking;
-            now = spread;
-            looking = null;
+            now = started ? poller : null;
+            started = false;
         }
-        if (thread == null || now == null) {
-            return;
-        }
-        LockSupport.unpark(thread);
-        now.seats().close();
-        join(thread);
-        CompletableFuture.allOf(now.seats().all().stream()
-                        .map(seat -> CompletableFuture.runAsync(seat::leave, Partitions::run))
-                        .toArray(CompletableFuture<?>[]::new))
-                .join();
-    }
-
-    /** Runs a task on a worker, or on this thread if no worker can be started. */
-    private static void run(Runnable task) {
-        try {
-            Workers.SHARED.execute(task);
-        } catch (OutOfMemoryError e) {
-            task.run();
-        }
-    }
-
-    /** A look may hang in a store. An interrupt ends the wait, not the closing. */
-    private void join(Thread thread) {
-        try {
-            thread.join(settings.renewInterval().toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (now != null) {
+            now.close();
         }
     }
 }

@@ -1,170 +1,126 @@
 package io.leasehold.partition;
 
-import java.util.ArrayList;
+import io.leasehold.partition.Assignment.Layout;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.IntUnaryOperator;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/** What one look at all seats has shown. It may be a moment old. */
+/** The states of all member leases, and the assignment that counts for each partition. It may be out of date. */
 final class View {
-    /** A turn, and the seat whose state has it. */
-    private record Written(Turn turn, int in) {}
+    private final List<MemberState> states;
+    private final Assignment[] newest;
+    private final int[] writers;
+    private final BitSet owners = new BitSet();
+    private final BitSet senders = new BitSet();
+    private final Map<Integer, Map<String, Map<String, String>>> checkpoints = new HashMap<>();
 
-    private final List<SeatState> seats;
-    private final Written[] newest;
+    /** One more than the highest partition that was ever assigned. */
+    private int assigned;
 
-    /** Puts together what the seats say of a number of partitions: of each, the highest turn counts. */
-    View(List<SeatState> seats, int partitions) {
-        this.seats = seats;
-        this.newest = new Written[partitions];
-        for (int partition = 0; partition < partitions; partition++) {
-            newest[partition] = new Written(Turn.FIRST, 0);
-            for (int seat = 0; seat < seats.size(); seat++) {
-                Turn turn = seats.get(seat).turns().get(partition);
-                if (turn != null && turn.number() > newest[partition].turn.number()) {
-                    newest[partition] = new Written(turn, seat);
-                }
+    private boolean usesRecords;
+
+    View(List<MemberState> states, int count) {
+        this.states = states;
+        this.newest = new Assignment[count];
+        this.writers = new int[count];
+        Arrays.fill(newest, Assignment.FIRST);
+        for (int member = 0; member < states.size(); member++) {
+            for (Map.Entry<Integer, Assignment> entry :
+                    states.get(member).assignments().entrySet()) {
+                add(entry.getKey(), entry.getValue(), member);
             }
+        }
+        for (int partition = 0; partition < count; partition++) {
+            owners.set(Math.min(newest[partition].member(), MemberLeases.MOST));
+            senders.set(writers[partition]);
         }
     }
 
-    SeatState seat(int number) {
-        return seats.get(number);
+    private void add(int partition, Assignment assignment, int writer) {
+        assigned = Math.max(assigned, partition + 1);
+        usesRecords |= assignment.layout() != Layout.SHARED;
+        if (partition < newest.length && assignment.number() > newest[partition].number()) {
+            newest[partition] = assignment;
+            writers[partition] = writer;
+        }
     }
 
-    int seats() {
-        return seats.size();
+    int members() {
+        return states.size();
     }
 
-    int partitions() {
+    MemberState state(int member) {
+        return member < states.size() ? states.get(member) : MemberState.EMPTY;
+    }
+
+    int count() {
         return newest.length;
     }
 
-    Turn turn(int partition) {
-        return newest[partition].turn;
+    Assignment assignment(int partition) {
+        return newest[partition];
     }
 
-    List<Turn> turns() {
-        return Arrays.stream(newest).map(Written::turn).toList();
-    }
-
-    /** The seat that wrote the newest turn of a partition, and so has its newest entries. */
+    /** The member lease that wrote the newest assignment of a partition. */
     int writerOf(int partition) {
-        return newest[partition].in;
+        return writers[partition];
     }
 
-    /** Whether a seat has partitions. */
-    boolean isEmpty(int seat) {
-        for (Written written : newest) {
-            if (written.turn.seat() == seat) {
+    /** The checkpoints of a partition in one member's state, with their full keys. Not thread-safe. */
+    Map<String, String> checkpoints(int member, int partition) {
+        return checkpoints
+                .computeIfAbsent(member, unused -> state(member).checkpoints())
+                .getOrDefault(MemberState.prefix(partition), Map.of());
+    }
+
+    /** Whether any partition has left the shared layout. */
+    boolean usesRecords() {
+        return usesRecords;
+    }
+
+    boolean hasPartitions(int member) {
+        return owners.get(member);
+    }
+
+    int highestOwner() {
+        return owners.length() - 1;
+    }
+
+    /** Whether deleting the member's state would lose an assignment that counts, or an owner. */
+    boolean isNeeded(int member) {
+        return owners.get(member) || senders.get(member);
+    }
+
+    boolean isFree(int member) {
+        return state(member).member() == null && !hasPartitions(member);
+    }
+
+    boolean hasSameOwners(View other) {
+        for (int partition = 0; partition < newest.length; partition++) {
+            if (newest[partition].member() != other.newest[partition].member()) {
                 return false;
             }
         }
         return true;
     }
 
-    boolean isFree(int seat) {
-        return seats.get(seat).member() == null && isEmpty(seat);
+    boolean hasSameAssignments(View other) {
+        return Arrays.equals(newest, other.newest);
     }
 
-    /** The number of partitions that another instance is configured with, if it differs from this one's; otherwise 0. */
-    int otherCount(Set<Integer> ownSeats) {
-        for (int seat = 0; seat < seats.size(); seat++) {
-            SeatState state = seats.get(seat);
-            if (state.member() != null
-                    && !ownSeats.contains(seat)
-                    && state.partitions() != 0
-                    && state.partitions() != newest.length) {
-                return state.partitions();
+    /** The number of partitions of another instance, if it differs from this one's; otherwise 0. */
+    int otherCount(Set<Integer> own) {
+        for (int member = 0; member < states.size(); member++) {
+            MemberState state = states.get(member);
+            // An instance that doesn't store its count has assigned all its partitions.
+            int count = state.count() != 0 ? state.count() : assigned;
+            if (state.member() != null && !own.contains(member) && count != 0 && count != newest.length) {
+                return count;
             }
         }
         return 0;
-    }
-
-    /** How many partitions are at free seats. */
-    int unheld() {
-        int unheld = 0;
-        for (Written written : newest) {
-            if (member(written.turn.seat()) == null) {
-                unheld++;
-            }
-        }
-        return unheld;
-    }
-
-    /** The partitions of each instance. */
-    Map<String, List<Integer>> instances() {
-        Map<String, List<Integer>> instances = new TreeMap<>();
-        seats.stream()
-                .map(SeatState::member)
-                .filter(Objects::nonNull)
-                .forEach(member -> instances.put(member.id(), new ArrayList<>()));
-        for (int partition = 0; partition < newest.length; partition++) {
-            SeatState.Member member = member(newest[partition].turn.seat());
-            if (member != null) {
-                instances.getOrDefault(member.id(), List.of()).add(partition);
-            }
-        }
-        return instances;
-    }
-
-    /** What each instance tells the others about itself. */
-    Map<String, String> notes() {
-        return seats.stream()
-                .map(SeatState::member)
-                .filter(Objects::nonNull)
-                .collect(Collectors.toMap(SeatState.Member::id, SeatState.Member::note, (one, other) -> one));
-    }
-
-    /** The lowest seat of an instance. */
-    int seatOf(String id) {
-        for (int seat = 0; seat < seats.size(); seat++) {
-            SeatState.Member member = member(seat);
-            if (member != null && member.id().equals(id)) {
-                return seat;
-            }
-        }
-        throw new IllegalArgumentException(id + " has no seat");
-    }
-
-    private SeatState.@Nullable Member member(int seat) {
-        return seat < seats.size() ? seats.get(seat).member() : null;
-    }
-
-    /** Whether somebody is about to give partitions to one of these seats. */
-    boolean isGivingTo(Set<Integer> receivers) {
-        return seats.stream().anyMatch(seat -> seat.givesTo().stream().anyMatch(receivers::contains));
-    }
-
-    /**
-     * What each instance has.
-     *
-     * @param seatOf the seat that a partition is at, or about to be
-     * @return empty if an instance is missing: there are partitions at a free seat
-     */
-    Map<String, Shares.Load> loads(IntUnaryOperator seatOf) {
-        Map<String, Shares.Load> loads = new HashMap<>();
-        seats.stream()
-                .map(SeatState::member)
-                .filter(Objects::nonNull)
-                .forEach(member -> loads.put(member.id(), new Shares.Load(member.weight(), 0)));
-        for (int partition = 0; partition < newest.length; partition++) {
-            SeatState.Member member = member(seatOf.applyAsInt(partition));
-            if (member == null) {
-                return Map.of();
-            }
-            loads.merge(
-                    member.id(),
-                    new Shares.Load(member.weight(), 1),
-                    (load, one) -> new Shares.Load(load.weight(), load.partitions() + 1));
-        }
-        return loads;
     }
 }

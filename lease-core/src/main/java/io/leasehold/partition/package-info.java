@@ -1,8 +1,9 @@
 /**
- * Work in many parts, spread over all instances. Each part, a partition, is worked on by exactly one of them.
+ * Work in many parts, spread over all instances. One instance at a time works on each part, a partition.
  *
- * <p>Each instance holds one lease of its own, its seat. The fenced state of a seat says whose turn each partition is. So an
- * instance renews one lease however many partitions it has, and if it fails, the others take its seat with all of them.
+ * <p>Each instance holds one lease of its own, its member lease, however many partitions it has. The fenced states of the member
+ * leases hold the assignments, which name the owner of each partition. If an instance fails, another one acquires its member
+ * lease and transfers the partitions. {@code Rebalancer} shows the algorithm, and {@code docs/protocol.md} has the rules.
  */
 @NullMarked
 package io.leasehold.partition;

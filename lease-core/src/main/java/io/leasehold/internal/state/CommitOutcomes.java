@@ -5,21 +5,21 @@ import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.LeaseCounters;
-import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.StateOwner;
 import io.leasehold.state.StateFenceException;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the result of each commit and verification to the counters, the health status and the term. Thread-safe. */
 final class CommitOutcomes {
-    private final Term term;
+    private final StateOwner term;
     private final LeaseCounters counters;
     private final LongConsumer onHigherEpoch;
     private final Runnable requestStep;
     private volatile @Nullable String commitFailure;
     private volatile @Nullable Moment failingSince;
 
-    CommitOutcomes(Term term, LeaseCounters counters, LongConsumer onHigherEpoch, Runnable requestStep) {
+    CommitOutcomes(StateOwner term, LeaseCounters counters, LongConsumer onHigherEpoch, Runnable requestStep) {
         this.term = term;
         this.counters = counters;
         this.onHigherEpoch = onHigherEpoch;

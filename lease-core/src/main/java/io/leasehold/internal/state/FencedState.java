@@ -3,7 +3,7 @@ package io.leasehold.internal.state;
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.telemetry.Telemetry;
-import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.StateOwner;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
@@ -34,8 +35,10 @@ public final class FencedState extends TransactionalState {
 
     private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final Term term;
+    private final StateOwner term;
     private final StateSession session;
+    private final Telemetry telemetry;
+    private final Executor workers;
     private final CommitOutcomes outcomes;
     private final GroupCommitter committer;
     private final StateReplacement replacement;
@@ -51,7 +54,7 @@ public final class FencedState extends TransactionalState {
      * @param requestStep wakes the election; must not block
      */
     public FencedState(
-            Term term,
+            StateOwner term,
             StateSession session,
             Transactions transactions,
             Telemetry telemetry,
@@ -61,10 +64,23 @@ public final class FencedState extends TransactionalState {
         super(transactions);
         this.term = term;
         this.session = session;
+        this.telemetry = telemetry;
+        this.workers = workers;
         this.outcomes = new CommitOutcomes(term, telemetry.counters(), onHigherEpoch, requestStep);
         this.committer = new GroupCommitter(term, session, outcomes, telemetry.observers(), workers);
         this.replacement = new StateReplacement(term, committer);
-        this.sizeLimit = new StateSizeLimit(term.leaseName(), session);
+        this.sizeLimit = new StateSizeLimit(term.settings().name(), session);
+    }
+
+    /**
+     * The state of a partition that has a record of its own. It can be written as long as this term lasts.
+     *
+     * @param onSurrender called if the work on the partition has to stop; must not block
+     */
+    public FencedState ofPartition(
+            String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
+        StateOwner owner = new PartitionTerm(term, name, epoch, onSurrender);
+        return new FencedState(owner, record, Transactions.NONE, telemetry, workers, higher -> {}, () -> {});
     }
 
     // Route 1: outside a transaction.

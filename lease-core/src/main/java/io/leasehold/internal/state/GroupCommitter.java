@@ -7,7 +7,7 @@ import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Observers;
-import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.StateOwner;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
@@ -38,7 +38,7 @@ final class GroupCommitter {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCommitter.class);
 
-    private final Term term;
+    private final StateOwner term;
     private final StateSession session;
     private final CommitOutcomes outcomes;
     private final Observers observers;
@@ -49,7 +49,8 @@ final class GroupCommitter {
     private long verificationsRequested;
     private long verificationsDone;
 
-    GroupCommitter(Term term, StateSession session, CommitOutcomes outcomes, Observers observers, Executor workers) {
+    GroupCommitter(
+            StateOwner term, StateSession session, CommitOutcomes outcomes, Observers observers, Executor workers) {
         this.term = term;
         this.session = session;
         this.outcomes = outcomes;
@@ -249,7 +250,7 @@ final class GroupCommitter {
     }
 
     private void writeObserved(UnaryOperator<Map<String, String>> change) {
-        Observed observation = observers.begin(Operation.COMMIT, term);
+        Observed observation = observers.begin(Operation.COMMIT, term.settings().name(), term.holder(), term.epoch());
         Scope scope = observation.enter();
         Outcome outcome = Outcome.FAILED;
         Throwable failure = null;

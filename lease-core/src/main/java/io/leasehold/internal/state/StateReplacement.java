@@ -2,7 +2,7 @@ package io.leasehold.internal.state;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
-import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.StateOwner;
 import io.leasehold.state.StateStoreException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 final class StateReplacement {
     private static final long POLL_MS = 100;
 
-    private final Term term;
+    private final StateOwner term;
     private final GroupCommitter committer;
     /** Set during a replacement. The latch opens when the work has stopped. */
     private final AtomicReference<@Nullable CountDownLatch> pending = new AtomicReference<>();
 
-    StateReplacement(Term term, GroupCommitter committer) {
+    StateReplacement(StateOwner term, GroupCommitter committer) {
         this.term = term;
         this.committer = committer;
     }
@@ -60,7 +60,7 @@ final class StateReplacement {
     }
 
     private NotHolderException refused(String reason) {
-        return new NotHolderException("Lease " + term.leaseName() + ": the state was not replaced, because " + reason
-                + ". Try again on the next leader");
+        return new NotHolderException("Lease " + term.settings().name() + ": the state was not replaced, because "
+                + reason + ". Try again on the next leader");
     }
 }

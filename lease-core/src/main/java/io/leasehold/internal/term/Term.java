@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The stage and the last confirmation are one atomic value, so a late renewal can't revive a term that has ended.
  */
-public final class Term {
+public final class Term implements StateOwner {
     private enum Stage {
         HELD,
         /** Still valid, but the work has to stop. */
@@ -65,23 +65,28 @@ public final class Term {
         return settings.name();
     }
 
+    @Override
     public String holder() {
         return holder;
     }
 
+    @Override
     public long epoch() {
         return epoch;
     }
 
+    @Override
     public LeaseSettings settings() {
         return settings;
     }
 
+    @Override
     public LeaseClock clock() {
         return clock;
     }
 
     /** True until the term ends, also while it drains. The first caller after the deadline ends the term. */
+    @Override
     public boolean isHeld() {
         for (; ; ) {
             TermStatus current = status();
@@ -98,6 +103,7 @@ public final class Term {
     }
 
     /** Whether the term is draining or has ended. */
+    @Override
     public boolean isSurrendering() {
         return !isHeld() || status().stage != Stage.HELD;
     }
@@ -126,11 +132,13 @@ public final class Term {
     }
 
     /** Asks the work to stop, while the lease stays valid. Returns false if the term was already draining or over. */
+    @Override
     public boolean drain(SurrenderReason reason) {
         return isHeld() && transitionFrom(Stage.HELD, Stage.DRAINING, reason);
     }
 
     /** Ends the term at once. Returns false if it had already ended. */
+    @Override
     public boolean end(SurrenderReason reason) {
         return transitionFrom(Stage.HELD, Stage.ENDED, reason) || transitionFrom(Stage.DRAINING, Stage.ENDED, reason);
     }
@@ -149,6 +157,7 @@ public final class Term {
     }
 
     /** The time until the deadline; zero once the term has ended. */
+    @Override
     public Duration remaining() {
         TermStatus current = status();
         return current.stage == Stage.ENDED
@@ -157,6 +166,7 @@ public final class Term {
     }
 
     /** The time until the deadline, even if the term has ended early; negative after the deadline. */
+    @Override
     public long untilDeadlineNs() {
         return validNs - elapsedNs(status());
     }
@@ -167,6 +177,7 @@ public final class Term {
                 && clock.elapsedNsSince(since) >= settings.drainTimeout().toNanos();
     }
 
+    @Override
     public Moment lastConfirmed() {
         return status().confirmed;
     }

@@ -3,7 +3,7 @@ package io.leasehold.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.QuietLog;
-import io.leasehold.partition.SpreadSearch.Beginning;
+import io.leasehold.partition.HistorySearch.Beginning;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,19 +12,19 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** {@code -Dleasehold.partitions.choices} repeats one history, as a violation prints it. */
 @ExtendWith(QuietLog.class)
 @Tag("search")
-class SpreadSearchTest {
+class HistorySearchTest {
     @ParameterizedTest
     @EnumSource
     void noHistoryGivesAPartitionTwoWorkersOrLosesACommit(Beginning beginning) {
         String choices = System.getProperty("leasehold.partitions.choices");
         if (choices != null) {
-            SpreadSearch.repeat(choices);
+            HistorySearch.repeat(choices);
             return;
         }
-        int histories = new SpreadSearch(beginning, 5, 1).all();
-        // SpreadHistoriesTest covers two disturbances after the longest beginning.
+        int histories = new HistorySearch(beginning, 5, 1).all();
+        // PartitionHistoriesTest covers two disturbances after the longest beginning.
         if (beginning != Beginning.A_PARTITION_IS_ABOUT_TO_COME_BACK) {
-            histories += new SpreadSearch(beginning, 1, 2).all();
+            histories += new HistorySearch(beginning, 1, 2).all();
         }
         System.out.println("Partitions, " + beginning + ": " + histories + " histories");
         assertThat(histories).isGreaterThan(200);

@@ -2,7 +2,7 @@ package io.leasehold.mutants;
 
 import io.leasehold.QuietLog;
 import io.leasehold.mutants.MutantSource.Edit;
-import io.leasehold.partition.SpreadHunt;
+import io.leasehold.partition.PartitionHunt;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(QuietLog.class)
 @Tag("proof")
 @Tag("search")
-class SpreadMutantsTest {
+class PartitionMutantsTest {
     private record Changed(String name, Edit edit) {
         @Override
         public String toString() {
@@ -65,13 +65,13 @@ class SpreadMutantsTest {
                                 + " taken.forEach(partition -> here.put(partition.number(), partition)); removals"),
                 changed(
                         "A_TURN_IS_SETTLED_WHILE_EARLIER_COMMITS_GO_ON",
-                        "Unsettled.java",
+                        "PendingAssignments.java",
                         "Set.copyOf(underWay)",
                         "Set.of()"),
                 changed(
                         "A_TURN_THAT_MAY_HAVE_BEEN_READ_IS_NOT_REPEATED",
                         "Spread.java",
-                        "partition.term().unsettled().add(key, new Turn(partition.epoch() + 1,"
+                        "partition.term().pending().add(key, new Turn(partition.epoch() + 1,"
                                 + " partition.receiver()).toString()); commit(partition.term(), Map.of(), Set.of());",
                         "commit(partition.term(), Map.of(key, new Turn(partition.epoch() + 1,"
                                 + " partition.receiver()).toString()), Set.of());"),
@@ -141,6 +141,6 @@ class SpreadMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void aRuleTakenOutIsMissed(Changed mutant) throws Exception {
-        Counterexamples.requireKilled(mutant.name, List.of(mutant.edit), output, SpreadHunt.class);
+        Counterexamples.requireKilled(mutant.name, List.of(mutant.edit), output, PartitionHunt.class);
     }
 }

@@ -4,27 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class UnsettledTest {
+class PendingAssignmentsTest {
     private volatile boolean held = true;
-    private final Unsettled unsettled = new Unsettled(() -> held);
+    private final PendingAssignments pending = new PendingAssignments(() -> held);
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aTurnIsAddedAndSettledWhenTheCommitsBeforeAreOverAndNoOtherWaitsForThat(boolean adds) {
-        Consumer<String> change = adds ? key -> unsettled.add(key, "2 1") : unsettled::settle;
+    void addingAndSettlingWaitForEarlierCommitsAndBlockNoLaterOne(boolean adds) {
+        Consumer<String> change = adds ? key -> pending.add(Map.of(key, "2 1")) : key -> pending.settle(Set.of(key));
         if (!adds) {
-            unsettled.add("turn", "2 1");
+            pending.add(Map.of("turn", "2 1"));
         }
         Thread changing = new Thread(() -> change.accept("turn"));
 
-        Map<String, String> before = unsettled.repeat(Map.of(), all -> {
+        Map<String, String> before = pending.repeat(Map.of(), all -> {
             changing.start();
-            await().until(() -> adds == unsettled.repeat(Map.of(), later -> later.containsKey("turn")));
+            await().until(() -> adds == pending.repeat(Map.of(), later -> later.containsKey("turn")));
             await().until(
                             changing::getState,
                             state -> state == Thread.State.TIMED_WAITING || state == Thread.State.TERMINATED);
@@ -39,8 +40,8 @@ class UnsettledTest {
     @Test
     void nothingIsAwaitedWhenTheTermIsOver() {
         held = false;
-        Map<String, String> repeated = unsettled.repeat(Map.of("done", "1"), all -> {
-            unsettled.add("turn", "2 1");
+        Map<String, String> repeated = pending.repeat(Map.of("done", "1"), all -> {
+            pending.add(Map.of("turn", "2 1"));
             return all;
         });
 

@@ -3,7 +3,6 @@ package io.leasehold.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateHead;
@@ -17,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class LeaseSeatTest {
+class ElectedMemberLeaseTest {
     private static final Map<String, String> ENTRIES = Map.of("turn.0", "1 0");
 
     /** A store whose predecessors may write until their successor has opened the state. */
@@ -50,15 +49,15 @@ class LeaseSeatTest {
     private static Map<String, String> read(StateHead... heads) {
         Partitions.Stores stores =
                 new Partitions.Stores(MemoryStores.lease(), new Opened(new ArrayDeque<>(List.of(heads))));
-        LeaderLease lease = new LeaderLease(LeaseSettings.builder("feeds-0").build(), stores.lease(), stores.state());
-        return new LeaseSeat(0, stores, lease, new LeaseSeat.Owner() {
-                    @Override
-                    public void changed() {}
+        MemberLease.Listener listener = new MemberLease.Listener() {
+            @Override
+            public void changed() {}
 
-                    @Override
-                    public void ends(Seat.Term term) {}
-                })
-                .committed();
+            @Override
+            public void ends(MemberLease.Term term) {}
+        };
+        return new ElectedMemberLease(0, LeaseSettings.builder("feeds-0").build(), stores, lease -> {}, listener)
+                .readState();
     }
 
     @Test

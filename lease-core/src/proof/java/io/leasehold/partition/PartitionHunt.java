@@ -2,38 +2,39 @@ package io.leasehold.partition;
 
 import io.leasehold.Hunt;
 import io.leasehold.internal.InFlightTest;
-import io.leasehold.partition.SpreadSearch.Beginning;
+import io.leasehold.partition.HistorySearch.Beginning;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
 /** Looks for a violation of the partitions' rules, cheapest trials first. A counterexample is the name of a trial. */
-public final class SpreadHunt implements Hunt {
+public final class PartitionHunt implements Hunt {
     private interface Trial {
         void run() throws InterruptedException;
     }
 
     private final Map<String, Trial> trials = new LinkedHashMap<>();
 
-    public SpreadHunt() {
+    public PartitionHunt() {
         addSeeds(6, 0, 50);
-        trials.put("SpreadTest, later turn", () -> new SpreadTest().workStopsWhereAnotherInstanceHasALaterTurn());
+
         for (boolean adds : new boolean[] {true, false}) {
             trials.put(
-                    "UnsettledTest, " + (adds ? "add" : "settle"),
-                    () -> new UnsettledTest()
-                            .aTurnIsAddedAndSettledWhenTheCommitsBeforeAreOverAndNoOtherWaitsForThat(adds));
+                    "PendingAssignmentsTest, " + (adds ? "add" : "settle"),
+                    () -> new PendingAssignmentsTest().addingAndSettlingWaitForEarlierCommitsAndBlockNoLaterOne(adds));
         }
         trials.put("InFlightTest", () -> new InFlightTest().closingWaitsForWhatIsInsideAndLetsNothingElseIn());
-        trials.put("LeaseSeatTest", () -> new LeaseSeatTest().aStateIsNotReadWhileAnotherInstanceOpensIt());
+        trials.put(
+                "ElectedMemberLeaseTest",
+                () -> new ElectedMemberLeaseTest().aStateIsNotReadWhileAnotherInstanceOpensIt());
         for (Beginning beginning : Beginning.values()) {
-            trials.put(beginning + ", one disturbance", () -> new SpreadSearch(beginning, 3, 1).all());
+            trials.put(beginning + ", one disturbance", () -> new HistorySearch(beginning, 3, 1).all());
         }
         addSeeds(6, 50, 2_000);
 
         for (int i = 0; i < 300; i++) {
             int seed = i;
-            trials.put("SpreadTest, seed " + seed, () -> SpreadTest.runLongHistory(seed));
+            trials.put("RebalancerTest, seed " + seed, () -> RebalancerTest.runLongHistory(seed));
         }
         addSeeds(25, 0, 8_000);
     }
@@ -44,7 +45,7 @@ public final class SpreadHunt implements Hunt {
             for (Beginning beginning : Beginning.values()) {
                 trials.put(
                         beginning + ", " + rounds + " rounds, seed " + seed,
-                        () -> new SpreadSearch(beginning, rounds, Integer.MAX_VALUE).one(seed));
+                        () -> new HistorySearch(beginning, rounds, Integer.MAX_VALUE).one(seed));
             }
         }
     }

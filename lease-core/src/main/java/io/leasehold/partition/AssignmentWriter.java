@@ -1,0 +1,125 @@
+package io.leasehold.partition;
+
+import io.leasehold.partition.Assignment.Layout;
+import io.leasehold.partition.MemberLease.Term;
+import io.leasehold.partition.MemberState.Member;
+import io.leasehold.partition.MemberState.Offer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Collects changes to the state of one member lease that this instance holds, and writes them in one commit. */
+final class AssignmentWriter {
+    private final Setup setup;
+    private final View view;
+    private final Term term;
+    private final MemberState stored;
+    private final Map<String, String> entries = new HashMap<>();
+    private final Set<String> removals = new HashSet<>();
+    private final List<OwnedPartition> taken = new ArrayList<>();
+
+    AssignmentWriter(Setup setup, View view, Term term) {
+        this.setup = setup;
+        this.view = view;
+        this.term = term;
+        this.stored = view.state(term.member());
+    }
+
+    /** Writes the next assignment of a partition, together with the checkpoints that belong to the previous one. */
+    void take(int partition, Assignment next) {
+        Map<String, String> checkpoints =
+                next.layout() == Layout.RECORD ? Map.of() : view.checkpoints(view.writerOf(partition), partition);
+        removeCheckpoints(partition);
+        entries.putAll(checkpoints);
+        entries.put(MemberState.assignmentKey(partition), next.toString());
+        taken.add(new OwnedPartition(setup, partition, next, term, checkpoints));
+    }
+
+    /** Notes that a partition's record exists, so that its loss is noticed. */
+    void confirmRecord(OwnedPartition partition) {
+        Assignment confirmed = new Assignment(partition.epoch(), term.member(), Layout.RECORD);
+        if (partition.stays()
+                && partition.layout() == Layout.RECORD
+                && !confirmed.equals(stored.assignments().get(partition.number()))) {
+            entries.put(MemberState.assignmentKey(partition.number()), confirmed.toString());
+            removeCheckpoints(partition.number());
+        }
+    }
+
+    /** Removes the checkpoints of partitions that other member leases have taken. */
+    void removeTransferred() {
+        for (int partition = 0; partition < view.count(); partition++) {
+            if (view.writerOf(partition) != term.member()
+                    && view.assignment(partition).member() != term.member()) {
+                removeCheckpoints(partition);
+            }
+        }
+    }
+
+    private void removeCheckpoints(int partition) {
+        removals.addAll(view.checkpoints(term.member(), partition).keySet());
+    }
+
+    /** Writes which instance holds the lease. */
+    void describe(Member member, Offer offer) {
+        set(MemberState.MEMBER, member.toString());
+        set(MemberState.COUNT, String.valueOf(setup.isHint() ? 0 : setup.count()));
+        set(MemberState.OFFER, offer.toString());
+    }
+
+    /** Marks the lease as free. */
+    void free() {
+        List.of(MemberState.MEMBER, MemberState.OFFER).forEach(this::remove);
+    }
+
+    void announce(Set<Integer> receivers) {
+        if (receivers.isEmpty()) {
+            remove(MemberState.RECEIVERS);
+        } else {
+            set(MemberState.RECEIVERS, MemberState.text(receivers));
+        }
+    }
+
+    private void set(String key, String value) {
+        if (!value.equals(stored.entries().get(key))) {
+            entries.put(key, value);
+        }
+    }
+
+    private void remove(String key) {
+        if (stored.entries().containsKey(key)) {
+            removals.add(key);
+        }
+    }
+
+    /** Returns the partitions that were taken. Their work may begin now, and not before. */
+    List<OwnedPartition> commit() {
+        removals.removeAll(entries.keySet());
+        if (!entries.isEmpty() || !removals.isEmpty()) {
+            commit(term, entries, removals);
+        }
+        return taken;
+    }
+
+    /** Writes the assignments that name the receivers of partitions whose work has stopped. */
+    static void transfer(Term term, List<OwnedPartition> partitions) {
+        Map<String, String> transfers = new HashMap<>();
+        for (OwnedPartition partition : partitions) {
+            Assignment next = new Assignment(partition.epoch() + 1, partition.receiver(), partition.layout());
+            transfers.put(MemberState.assignmentKey(partition.number()), next.toString());
+        }
+        term.pending().add(transfers);
+        commit(term, Map.of(), Set.of());
+        term.pending().settle(transfers.keySet());
+    }
+
+    private static void commit(Term term, Map<String, String> entries, Set<String> removals) {
+        boolean unused = term.pending().repeat(entries, all -> {
+            term.state().commitAlone(all, removals);
+            return true;
+        });
+    }
+}

@@ -1,0 +1,170 @@
+package io.leasehold.partition;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseSettings;
+import io.leasehold.partition.Partitions.Stores;
+import io.leasehold.state.ConditionalStateStore;
+import io.leasehold.state.StateStore;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.store.ConditionalLeaseStore;
+import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The stores that the application's function makes. */
+final class ConfiguredMemberStore implements MemberStore {
+    /** If a store can't list its leases, the search ends after this many unused names in a row. */
+    private static final int LOOK_AHEAD = 64;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final LeaseSettings settings;
+    private final Function<LeaseSettings, Stores> stores;
+    private final Consumer<LeaderLease> preparation;
+    private volatile @Nullable Stores first;
+    private @Nullable Boolean offersRecords;
+
+    /** @param preparation called for each member lease before it is started */
+    ConfiguredMemberStore(
+            LeaseSettings settings, Function<LeaseSettings, Stores> stores, Consumer<LeaderLease> preparation) {
+        this.settings = settings;
+        this.stores = stores;
+        this.preparation = preparation;
+    }
+
+    LeaseSettings settingsOf(int number) {
+        return settings.named(settings.name() + "-" + number);
+    }
+
+    Stores storesOf(int number) {
+        return number == 0 ? first() : stores.apply(settingsOf(number));
+    }
+
+    private Stores first() {
+        Stores known = first;
+        if (known == null) {
+            known = stores.apply(settingsOf(0));
+            first = known;
+        }
+        return known;
+    }
+
+    @Override
+    public MemberLease open(int number, MemberLease.Listener listener) {
+        return new ElectedMemberLease(number, settingsOf(number), storesOf(number), preparation, listener);
+    }
+
+    @Override
+    public int highestMember() {
+        LeaseStore lease = first().lease();
+        OptionalInt listed;
+        try {
+            listed = lease.highestMember();
+        } catch (LeaseStoreException e) {
+            throw failure(e);
+        }
+        // Other kinds of store may create something for each name.
+        if (listed.isPresent()
+                || !(lease instanceof ConditionalLeaseStore && first().state() instanceof ConditionalStateStore)) {
+            return listed.orElse(0);
+        }
+        int highest = 0;
+        for (int found = highestAfter(0); found > highest; found = highestAfter(highest)) {
+            highest = found;
+        }
+        return highest;
+    }
+
+    /** Permissions may end at any name, so the search ends at the first lease that can't be read. */
+    private int highestAfter(int known) {
+        List<LeaseStore> leases = new ArrayList<>();
+        try {
+            while (leases.size() < LOOK_AHEAD) {
+                leases.add(storesOf(known + 1 + leases.size()).lease());
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("{}: the search for member leases ends early", settings.name(), e);
+        }
+        try {
+            List<LeaseSnapshot> found = readWhilePossible(leases);
+            int used = found.size();
+            while (used > 0 && found.get(used - 1).epoch() == 0) {
+                used--;
+            }
+            return known + used;
+        } finally {
+            leases.forEach(LeaseStore::close);
+        }
+    }
+
+    private List<LeaseSnapshot> readWhilePossible(List<LeaseStore> leases) {
+        try {
+            return first().lease().readAll(leases);
+        } catch (LeaseStoreException | RuntimeException e) {
+            LOG.debug("{}: reading the member leases one by one", settings.name(), e);
+        }
+        List<LeaseSnapshot> found = new ArrayList<>();
+        try {
+            for (LeaseStore lease : leases) {
+                found.add(lease.read());
+            }
+        } catch (LeaseStoreException | RuntimeException e) {
+            LOG.debug("{}: the search for member leases ends early", settings.name(), e);
+        }
+        return found;
+    }
+
+    @Override
+    public void readLeases(List<MemberLease> leases) {
+        try {
+            PolledLeaseStore.poll(leases.stream()
+                    .map(lease -> ((ElectedMemberLease) lease).store())
+                    .toList());
+        } catch (LeaseStoreException e) {
+            throw failure(e);
+        }
+    }
+
+    @Override
+    public boolean offersRecords() {
+        if (offersRecords == null) {
+            try {
+                Optional<StateStore> record = first().state().partition(0);
+                record.ifPresent(StateStore::check);
+                offersRecords = record.isPresent();
+            } catch (LeaseConfigurationException e) {
+                LOG.warn(
+                        "{}: the partitions can't have records of their own, so their commits are slower. {}",
+                        settings.name(),
+                        e.getMessage());
+                offersRecords = false;
+            } catch (StateStoreException e) {
+                LOG.debug("{}: the partition records can't be checked; retrying", settings.name(), e);
+                return false;
+            }
+        }
+        return offersRecords;
+    }
+
+    @Override
+    public StateStore record(int partition) {
+        StateStore state = first().state();
+        return state.partition(partition)
+                .orElseThrow(() -> new StateStoreException("The checkpoints are in partition records, but the store at "
+                        + state.location() + " offers none. Configure the store as on the other instances."));
+    }
+
+    private static StateStoreException failure(LeaseStoreException cause) {
+        return new StateStoreException(String.valueOf(cause.getMessage()), cause);
+    }
+}

@@ -1,0 +1,86 @@
+package io.leasehold.partition;
+
+import io.leasehold.SurrenderReason;
+import io.leasehold.state.StateSession;
+import io.leasehold.state.Transactions.TermState;
+import io.leasehold.store.StateVersion;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A lease that shows that an instance is alive, and whose state holds assignments. Thread-safe. */
+interface MemberLease {
+
+    /** From 0. */
+    int number();
+
+    /** The term of this instance; null if it doesn't hold the lease, or is about to lose it. */
+    @Nullable
+    Term term();
+
+    /** The lease as it was read last. Needs no I/O. */
+    Heartbeat heartbeat();
+
+    /** Reads what the holder, whichever instance that is, has committed. */
+    Map<String, String> readState();
+
+    /** Why the election refuses the state, with the remedy; null if it doesn't. */
+    @Nullable
+    String stateFailure();
+
+    /**
+     * Joins the election, or stays in it.
+     *
+     * @param othersFirst whether other instances get a head start
+     */
+    void contend(boolean othersFirst);
+
+    /** Releases the lease, and leaves the election. */
+    void leave();
+
+    /**
+     * What a lease record says.
+     *
+     * @param renewals how often the holder has tried to renew
+     * @param vacant whether the lease is released, or doesn't exist
+     * @param state the newest write of the state at the last renewal
+     */
+    record Heartbeat(long epoch, long renewals, boolean vacant, StateVersion state) {
+        static final Heartbeat UNUSED = new Heartbeat(0, 0, true, StateVersion.NONE);
+
+        /** Whether the lease has neither changed hands nor been released in between. */
+        boolean continues(Heartbeat before) {
+            return epoch == before.epoch && vacant == before.vacant && renewals >= before.renewals;
+        }
+    }
+
+    /** One term of this instance. */
+    interface Term {
+        /** The number of the member lease. */
+        int member();
+
+        long epoch();
+
+        /** False for good once it was false. */
+        boolean isHeld();
+
+        /** Whether its work has to stop. */
+        boolean isSurrendering();
+
+        TermState state();
+
+        PendingAssignments pending();
+
+        /** The state in a partition's record. See {@link io.leasehold.internal.state.FencedState#ofPartition}. */
+        TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender);
+    }
+
+    /** Receives the events of all member leases. */
+    interface Listener {
+        /** A lease has changed hands, or was released. Returns at once. */
+        void changed();
+
+        /** A term of this instance is about to end. Returns when its work has stopped. */
+        void ends(Term term);
+    }
+}

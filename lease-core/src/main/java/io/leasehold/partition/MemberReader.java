@@ -1,0 +1,183 @@
+package io.leasehold.partition;
+
+import io.leasehold.partition.MemberLease.Heartbeat;
+import io.leasehold.partition.MemberLease.Term;
+import io.leasehold.partition.MemberState.Offer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the {@link View}, and decides how often to read. Used by one thread. It has three speeds:
+ *
+ * <ul>
+ *   <li>At rest, it reads the leases twice per renew interval. It reads a state only if its lease names a new version.
+ *   <li>While something changes, it reads the leases and the states of their holders five times per renew interval.
+ *   <li>While partitions are on their way here, it also reads the states of their senders every 20 ms.
+ * </ul>
+ */
+final class MemberReader {
+    private static final long FAST_POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** Fast polls end after this time without a transfer. */
+    private static final long FAST_FOR_NS = TimeUnit.SECONDS.toNanos(3);
+
+    /**
+     * The result of one poll.
+     *
+     * @param terms those of this instance, by member lease
+     * @param failures the members whose lease or state can't be read; the view has their last known state
+     * @param isCurrent whether everything was read after all these terms had begun
+     */
+    record Reading(
+            View view,
+            SortedMap<Integer, Term> terms,
+            SortedMap<Integer, RuntimeException> failures,
+            boolean isCurrent) {}
+
+    /** @param before the lease as it was known before the read; null if the state has to be read again */
+    private record Known(MemberState state, @Nullable Heartbeat before) {}
+
+    private final Setup setup;
+    private final MemberLeases leases;
+    private final Heartbeats heartbeats;
+    private final Map<Integer, Known> known = new HashMap<>();
+    private Map<Integer, RuntimeException> unreadableLeases = Map.of();
+    private Map<Integer, Term> lastTerms = Map.of();
+    private Set<Integer> senders = Set.of();
+    private @Nullable View last;
+    private boolean isCurrent;
+    private long leasesReadNs;
+    private long busyUntilNs;
+    private long fastUntilNs;
+
+    MemberReader(Setup setup, MemberLeases leases, Heartbeats heartbeats) {
+        this.setup = setup;
+        this.leases = leases;
+        this.heartbeats = heartbeats;
+    }
+
+    Reading read() {
+        long nowNs = setup.nowNs();
+        SortedMap<Integer, Term> terms = leases.terms();
+        boolean termsChanged = last == null || !terms.equals(lastTerms);
+        if (termsChanged) {
+            isCurrent = false;
+            stayBusy();
+        }
+        boolean due = termsChanged || untilDueNs(nowNs) <= 0;
+        if (due) {
+            leasesReadNs = nowNs;
+            unreadableLeases = leases.readLeases(terms.keySet());
+        }
+        lastTerms = terms;
+        SortedMap<Integer, RuntimeException> failures = new TreeMap<>(unreadableLeases);
+        boolean readsAll = due && (isBusy(nowNs) || !isCurrent);
+        View view = readStates(terms, readsAll, failures);
+        // A lease may be missing although it owns partitions.
+        if (leases.include(view.highestOwner())) {
+            last = null;
+            return read();
+        }
+        isCurrent |= readsAll && failures.isEmpty();
+        adjustSpeed(view, terms.keySet(), !failures.isEmpty());
+        return new Reading(view, terms, failures, isCurrent);
+    }
+
+    private View readStates(Map<Integer, Term> terms, boolean readsAll, Map<Integer, RuntimeException> failures) {
+        List<MemberState> states = new ArrayList<>();
+        for (MemberLease lease : leases.used()) {
+            int member = lease.number();
+            Heartbeat heartbeat = lease.heartbeat();
+            if (heartbeats.observe(member, heartbeat, setup.nowNs())) {
+                stayBusy();
+            }
+            Known before = known.getOrDefault(member, new Known(MemberState.EMPTY, null));
+            Term term = terms.get(member);
+            try {
+                if (term != null) {
+                    known.put(member, new Known(parse(term.state().acknowledged(), before), null));
+                } else if (mayHaveChanged(before, heartbeat)
+                        || senders.contains(member)
+                        || (readsAll && !heartbeat.vacant())) {
+                    known.put(member, new Known(parse(lease.readState(), before), heartbeat));
+                }
+            } catch (RuntimeException e) {
+                known.put(member, new Known(before.state, null));
+                failures.put(member, e);
+                // Only the acknowledged state says which assignments a term has already written.
+                terms.remove(member);
+            }
+            states.add(known.getOrDefault(member, before).state);
+        }
+        return new View(states, setup.count());
+    }
+
+    private static boolean mayHaveChanged(Known known, Heartbeat now) {
+        Heartbeat before = known.before;
+        return before == null || !now.continues(before) || !now.state().equals(before.state());
+    }
+
+    private static MemberState parse(Map<String, String> entries, Known before) {
+        return entries.equals(before.state.entries()) ? before.state : MemberState.parse(entries);
+    }
+
+    private void adjustSpeed(View view, Set<Integer> own, boolean failed) {
+        boolean moved = last == null || !view.hasSameOwners(last);
+        if (moved || failed) {
+            stayBusy();
+        }
+        Set<Integer> now = leases.used().stream()
+                .map(MemberLease::number)
+                .filter(member -> !own.isEmpty() && !own.contains(member) && isSender(view, member, own))
+                .collect(Collectors.toSet());
+        if (moved || !senders.containsAll(now)) {
+            fastUntilNs = setup.nowNs() + FAST_FOR_NS;
+        }
+        senders = now;
+        last = view;
+    }
+
+    /** A sender has announced a transfer, or is the lease of a departed instance. */
+    private boolean isSender(View view, int member, Set<Integer> own) {
+        MemberState state = view.state(member);
+        Offer offer = state.offer();
+        boolean staysHere = offer != null
+                && offer.main()
+                && offer.epoch() == heartbeats.epoch(member)
+                && !heartbeats.isVacant(member);
+        return (heartbeats.isHeld(member) && state.receivers().stream().anyMatch(own::contains))
+                || (view.hasPartitions(member) && !staysHere && heartbeats.changedHandsWithin(member, FAST_FOR_NS));
+    }
+
+    /** Leaves the state of rest for two renew intervals. */
+    void stayBusy() {
+        busyUntilNs = setup.nowNs() + 2 * setup.intervalNs();
+    }
+
+    private boolean isBusy(long nowNs) {
+        return busyUntilNs - nowNs > 0;
+    }
+
+    private long untilDueNs(long nowNs) {
+        return leasesReadNs + (isBusy(nowNs) ? setup.pollNs() : setup.intervalNs() / 2) - nowNs;
+    }
+
+    /** The time until the next read. */
+    long delayNs() {
+        long nowNs = setup.nowNs();
+        long delayNs = Math.max(0, untilDueNs(nowNs));
+        return senders.isEmpty() || fastUntilNs - nowNs <= 0 ? delayNs : Math.min(delayNs, FAST_POLL_NS);
+    }
+
+    boolean isLeaseReadable(int member) {
+        return !unreadableLeases.containsKey(member);
+    }
+}

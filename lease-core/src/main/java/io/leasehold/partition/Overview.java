@@ -1,0 +1,46 @@
+package io.leasehold.partition;
+
+import io.leasehold.partition.Instances.Instance;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the last poll has shown, for the status and the log.
+ *
+ * @param view null before the first poll
+ * @param unsupported see {@link Instances#unsupported()}
+ * @param stateFailure see {@link Partitions#stateFailure()}
+ */
+record Overview(
+        @Nullable View view,
+        int share,
+        int free,
+        Map<String, List<Integer>> instances,
+        Map<String, String> notes,
+        List<Integer> unsupported,
+        @Nullable String stateFailure) {
+
+    static Overview beforeFirstPoll(int count) {
+        return new Overview(null, 0, count, Map.of(), Map.of(), List.of(), null);
+    }
+
+    static Overview of(View view, Instances instances, int share, @Nullable String stateFailure) {
+        Map<String, List<Integer>> partitions = instances.partitions();
+        return new Overview(
+                view,
+                share,
+                view.count() - partitions.values().stream().mapToInt(List::size).sum(),
+                partitions,
+                instances.all().stream()
+                        .collect(Collectors.toMap(
+                                Instance::id, instance -> instance.member().note())),
+                instances.unsupported(),
+                stateFailure);
+    }
+
+    boolean usesRecords() {
+        return view != null && view.usesRecords();
+    }
+}

@@ -1,0 +1,265 @@
+package io.leasehold.partition;
+
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.InFlight;
+import io.leasehold.partition.Assignment.Layout;
+import io.leasehold.partition.MemberLease.Term;
+import io.leasehold.partition.PartitionProblem.Kind;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One assignment to this instance, from its write until the work has stopped. {@link PartitionRunner} drives it. Thread-safe. */
+final class OwnedPartition {
+    /** The receiver of a partition that stays. */
+    static final int NONE = -1;
+
+    /** A stage moves only forward, except from ENDING back to RUNNING. The thread that enters a stage may make its call. */
+    enum Stage {
+        NEW,
+        OPENING,
+        BEGINNING,
+        RUNNING,
+        ENDING,
+        /** No work runs, and nothing can commit. */
+        STOPPED
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final Setup setup;
+    private final int number;
+    private final Assignment assignment;
+    private final Term term;
+    private final Map<String, String> inherited;
+    private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.NEW);
+    private final InFlight commits = new InFlight();
+    private final InFlight running = new InFlight();
+
+    /** When each action that hasn't returned was requested. */
+    private final Map<Object, Long> actionsSinceNs = new ConcurrentHashMap<>();
+
+    private volatile long stageSinceNs;
+    private volatile @Nullable Partition partition;
+    private volatile @Nullable PartitionRecord record;
+    private volatile @Nullable String endFailure;
+    private volatile boolean ending;
+    private volatile boolean revoked;
+
+    /** Never changes once it is set, because the receiver may have read the transfer. */
+    private volatile int receiver = NONE;
+
+    /** @param inherited the checkpoints that the member's state has, with their full keys */
+    OwnedPartition(Setup setup, int number, Assignment assignment, Term term, Map<String, String> inherited) {
+        this.inherited = inherited;
+        this.setup = setup;
+        this.number = number;
+        this.assignment = assignment;
+        this.term = term;
+    }
+
+    int number() {
+        return number;
+    }
+
+    long epoch() {
+        return assignment.number();
+    }
+
+    Term term() {
+        return term;
+    }
+
+    Map<String, String> inherited() {
+        return inherited;
+    }
+
+    Layout layout() {
+        return record != null ? Layout.RECORD : assignment.layout();
+    }
+
+    /** Null in the shared layout, and until the record is open. */
+    @Nullable
+    PartitionRecord record() {
+        return record;
+    }
+
+    /** What the application sees; null until the state is open. */
+    @Nullable
+    Partition partition() {
+        return partition;
+    }
+
+    /** @param own the partition's record; null if the checkpoints are in the member's state */
+    Partition opened(@Nullable PartitionRecord own) {
+        PartitionState state = own == null
+                ? new PartitionState(this, term.state(), term.pending(), commits, setup.transactions())
+                : new PartitionState(
+                        this, own.state(), new PendingAssignments(term::isHeld), commits, setup.transactions());
+        Partition opened = new Partition(this, state);
+        record = own;
+        partition = opened;
+        return opened;
+    }
+
+    boolean is(Stage expected) {
+        return stage.get() == expected;
+    }
+
+    /** The only method that changes the stage. Returns false if the partition wasn't in the stage {@code from}. */
+    boolean advance(Stage from, Stage to) {
+        if (!is(from)) {
+            return false;
+        }
+        stageSinceNs = setup.nowNs();
+        return stage.compareAndSet(from, to);
+    }
+
+    long inStageNs() {
+        return setup.nowNs() - stageSinceNs;
+    }
+
+    boolean isHeld() {
+        return !revoked && term.isHeld();
+    }
+
+    boolean isEnding() {
+        return ending || !isHeld() || term.isSurrendering();
+    }
+
+    /** Whether the work has begun and need not stop. */
+    boolean isWorkedOn() {
+        return (is(Stage.BEGINNING) || is(Stage.RUNNING)) && !isEnding();
+    }
+
+    /** Asks the work to stop. If the partition stays here, it then begins again with a new epoch. */
+    void stop() {
+        ending = true;
+    }
+
+    /** The record was opened by another instance, changed by hand, or can't be written. */
+    void surrender(SurrenderReason reason) {
+        if (reason == SurrenderReason.FENCED) {
+            revoked = true;
+        }
+        stop();
+        setup.requestPoll().run();
+    }
+
+    int receiver() {
+        return receiver;
+    }
+
+    boolean stays() {
+        return receiver == NONE;
+    }
+
+    /** The partition goes to another member lease as soon as its work has stopped. */
+    void transferTo(int member) {
+        receiver = member;
+        stop();
+    }
+
+    /** Waits for running actions and commits, and refuses all further ones. */
+    void seal() {
+        running.close();
+        commits.close();
+        revoked = true;
+    }
+
+    @Nullable
+    String endFailure() {
+        return endFailure;
+    }
+
+    void endFailed(String description) {
+        endFailure = description;
+    }
+
+    /** Runs an action, unless the work has to stop. The partition doesn't move meanwhile. */
+    void run(Consumer<Partition> action) {
+        Object key = new Object();
+        actionsSinceNs.put(key, setup.nowNs());
+        run(key, action);
+    }
+
+    /** Runs an action on an executor, unless the same one hasn't finished yet. */
+    void submit(Executor executor, Consumer<Partition> action) {
+        Object key = action.getClass();
+        if (actionsSinceNs.putIfAbsent(key, setup.nowNs()) != null) {
+            return;
+        }
+        try {
+            executor.execute(() -> {
+                try {
+                    run(key, action);
+                } catch (RuntimeException e) {
+                    LOG.warn("{}: an action of forEach has failed", this, e);
+                }
+            });
+        } catch (RuntimeException | Error e) {
+            actionsSinceNs.remove(key);
+            throw e;
+        }
+    }
+
+    private void run(Object key, Consumer<Partition> action) {
+        Partition opened = partition;
+        boolean admitted = running.tryBegin();
+        try {
+            if (admitted && opened != null && !isEnding()) {
+                opened.fencedState().fenceAll(() -> action.accept(opened));
+            }
+        } finally {
+            actionsSinceNs.remove(key);
+            if (admitted) {
+                running.end();
+            }
+        }
+    }
+
+    /** Null unless a call hangs, or the work can't be stopped. */
+    @Nullable
+    PartitionProblem problem() {
+        if (is(Stage.STOPPED)) {
+            return null;
+        }
+        long nowNs = setup.nowNs();
+        if (actionsSinceNs.values().stream().anyMatch(sinceNs -> nowNs - sinceNs >= setup.stuckAfterNs())) {
+            return hangs(
+                    Kind.ACTION_HANGS,
+                    "An action of forEach",
+                    " If forEach has no executor, the other partitions wait for it.");
+        }
+        boolean overdue = inStageNs() >= setup.stuckAfterNs();
+        if (overdue && (is(Stage.OPENING) || is(Stage.BEGINNING))) {
+            return hangs(Kind.BEGIN_HANGS, "The start of the work", "");
+        }
+        if (overdue && is(Stage.ENDING)) {
+            return hangs(Kind.END_HANGS, "The end of the work", " The partition can't move until it has.");
+        }
+        String failure = endFailure;
+        return failure == null
+                ? null
+                : new PartitionProblem(number, Kind.END_FAILS, "The work can't be stopped; retrying. " + failure);
+    }
+
+    private PartitionProblem hangs(Kind kind, String call, String consequence) {
+        return new PartitionProblem(
+                number,
+                kind,
+                call + " hasn't finished within " + Duration.ofNanos(setup.stuckAfterNs()) + "." + consequence
+                        + " A thread dump shows where it waits.");
+    }
+
+    @Override
+    public String toString() {
+        return setup.name() + ", partition " + number + ", epoch " + epoch();
+    }
+}

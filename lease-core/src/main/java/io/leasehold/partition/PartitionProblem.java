@@ -1,0 +1,29 @@
+package io.leasehold.partition;
+
+/**
+ * Why the work on a partition doesn't go on at this instance. Immutable.
+ *
+ * @param partition the partition's number
+ * @param kind what is wrong
+ * @param description the cause and the remedy, for people
+ */
+public record PartitionProblem(int partition, Kind kind, String description) {
+
+    /** What is wrong. Later releases may add kinds. */
+    public enum Kind {
+        /** The work failed to begin three times in a row. The partition goes to another instance if one accepts it. */
+        BEGIN_FAILS,
+        /** {@link Partitions.Handler#begin} hasn't returned in time. */
+        BEGIN_HANGS,
+        /** An action of {@link Partitions#forEach} hasn't returned in time. */
+        ACTION_HANGS,
+        /** {@link Partitions.Handler#end} has thrown, so the work may go on and the partition can't move. */
+        END_FAILS,
+        /** The work hasn't stopped in time, so the partition can't move. */
+        END_HANGS,
+        /** The partition's record is missing. The work waits until it is restored or the checkpoints are replaced. */
+        CHECKPOINTS_LOST,
+        /** The newest assignment is missing. The work waits for a ttl, because another instance may still be doing it. */
+        ASSIGNMENT_LOST
+    }
+}

@@ -1,0 +1,244 @@
+package io.leasehold.partition;
+
+import io.leasehold.internal.telemetry.Failures;
+import io.leasehold.partition.Assignment.Layout;
+import io.leasehold.partition.MemberLease.Term;
+import io.leasehold.partition.OwnedPartition.Stage;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts and stops the work on the partitions of this instance. Each call of the handler runs on a worker of its own, so a call
+ * that hangs blocks only its partition. Thread-safe.
+ */
+final class PartitionRunner {
+    /** More would queue up in the store, ahead of the renewals. */
+    private static final int OPENS_AT_ONCE = 8;
+
+    /** A term whose work needs longer to stop transfers the partitions that have stopped. */
+    private static final long SLOW_END_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final Setup setup;
+    private final MemberStore store;
+    private final StartFailures failures;
+    private final LostAssignments lost;
+    private final Replacements replacements;
+    private final Executor opener;
+
+    /** Only the polling thread adds and removes partitions. */
+    private final Map<Integer, OwnedPartition> owned = new ConcurrentSkipListMap<>();
+
+    private final Set<Term> slowEnds = ConcurrentHashMap.newKeySet();
+
+    PartitionRunner(
+            Setup setup, MemberStore store, StartFailures failures, LostAssignments lost, Replacements replacements) {
+        this.setup = setup;
+        this.store = store;
+        this.failures = failures;
+        this.lost = lost;
+        this.replacements = replacements;
+        this.opener = new LimitedExecutor(setup.workers(), OPENS_AT_ONCE);
+    }
+
+    /** In the order of their numbers. */
+    Collection<OwnedPartition> all() {
+        return owned.values();
+    }
+
+    Set<Integer> numbers() {
+        return owned.keySet();
+    }
+
+    @Nullable
+    OwnedPartition get(int number) {
+        return owned.get(number);
+    }
+
+    List<Partition> held() {
+        return all().stream()
+                .filter(OwnedPartition::isWorkedOn)
+                .map(OwnedPartition::partition)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    void add(OwnedPartition partition) {
+        owned.put(partition.number(), partition);
+    }
+
+    void remove(OwnedPartition partition) {
+        owned.remove(partition.number(), partition);
+    }
+
+    /** Forgets stopped partitions whose term is over, and those that are due to be taken again. */
+    void removeStopped() {
+        all().removeIf(partition ->
+                partition.is(Stage.STOPPED) && (!partition.term().isHeld() || isDue(partition)));
+    }
+
+    private boolean isDue(OwnedPartition partition) {
+        return partition.stays()
+                && !partition.term().isSurrendering()
+                && (failures.mayRetry(partition.number())
+                        || replacements.partitions().contains(partition.number()));
+    }
+
+    /** Starts the call that the partition needs next, if there is one. */
+    void reconcile(OwnedPartition partition) {
+        if (partition.isEnding()) {
+            stop(partition);
+        } else if (partition.advance(Stage.NEW, Stage.OPENING)) {
+            Executor executor = partition.layout() == Layout.SHARED ? setup.workers() : opener;
+            execute(executor, () -> open(partition), partition, Stage.OPENING, Stage.NEW);
+        }
+    }
+
+    private void open(OwnedPartition partition) {
+        if (partition.isEnding()) {
+            return;
+        }
+        Replacements.Request replacement = replacements.take(partition.number());
+        try {
+            Partition opened = partition.opened(
+                    partition.layout() == Layout.SHARED
+                            ? null
+                            : PartitionRecord.open(
+                                    setup.name(), store.record(partition.number()), partition, replacement != null));
+            if (replacement != null) {
+                opened.fencedState().replace(replacement.entries());
+                replacement.done().complete(null);
+            }
+            setup.workers().execute(() -> begin(partition, opened));
+        } catch (RuntimeException | Error e) {
+            if (replacement != null) {
+                replacement.done().completeExceptionally(e);
+            }
+            startFailed(partition, e);
+        }
+    }
+
+    private void begin(OwnedPartition partition, Partition opened) {
+        if (partition.isEnding() || !partition.advance(Stage.OPENING, Stage.BEGINNING)) {
+            return;
+        }
+        try {
+            opened.fencedState().fenceAll(() -> setup.handler().begin(opened));
+            failures.succeeded(partition.number());
+        } catch (Throwable e) {
+            // Handlers in other languages throw checked exceptions.
+            startFailed(partition, e);
+        } finally {
+            partition.advance(Stage.BEGINNING, Stage.RUNNING);
+        }
+        reconcile(partition);
+    }
+
+    private void startFailed(OwnedPartition partition, Throwable cause) {
+        try {
+            if (partition.isEnding()) {
+                LOG.debug("{}: the work was stopped while it began", partition, cause);
+            } else if (cause instanceof PartitionRecord.AheadException ahead) {
+                lost.recordIsAhead(partition, ahead.epoch);
+            } else {
+                failures.failed(partition, cause);
+            }
+        } finally {
+            partition.stop();
+        }
+    }
+
+    private void stop(OwnedPartition partition) {
+        if (partition.advance(Stage.NEW, Stage.ENDING) || partition.advance(Stage.OPENING, Stage.ENDING)) {
+            // The handler hasn't been called, and never will be.
+            partition.seal();
+            partition.advance(Stage.ENDING, Stage.STOPPED);
+        } else if ((partition.endFailure() == null || partition.inStageNs() >= Math.min(setup.pollNs(), SLOW_END_NS))
+                && partition.advance(Stage.RUNNING, Stage.ENDING)) {
+            execute(setup.workers(), () -> end(partition), partition, Stage.ENDING, Stage.RUNNING);
+        }
+    }
+
+    private void end(OwnedPartition partition) {
+        try {
+            setup.handler().end(Objects.requireNonNull(partition.partition()));
+            partition.seal();
+            partition.advance(Stage.ENDING, Stage.STOPPED);
+            setup.requestPoll().run();
+        } catch (Throwable e) {
+            if (partition.endFailure() == null) {
+                LOG.warn("{}: the work can't be stopped; retrying", partition, e);
+            }
+            partition.endFailed(Failures.describe(e));
+        } finally {
+            partition.advance(Stage.ENDING, Stage.RUNNING);
+        }
+    }
+
+    /** If no thread is available, the partition returns to its earlier stage, and the next poll tries again. */
+    private static void execute(Executor executor, Runnable call, OwnedPartition partition, Stage stage, Stage before) {
+        try {
+            executor.execute(call);
+        } catch (RuntimeException | Error e) {
+            partition.advance(stage, before);
+            throw e;
+        }
+    }
+
+    /** Returns when the work of a term has stopped. Throws if the term is over and the work may go on. */
+    void endAll(Term term) {
+        long begunNs = System.nanoTime();
+        List<OwnedPartition> left = all().stream()
+                .filter(partition -> partition.term().equals(term))
+                .toList();
+        try {
+            for (long pauseNs = PAUSE_NS; ; pauseNs = Math.min(2 * pauseNs, SLOW_END_NS / 10)) {
+                left.forEach(OwnedPartition::stop);
+                left.forEach(this::stop);
+                left = left.stream()
+                        .filter(partition -> !partition.is(Stage.STOPPED))
+                        .toList();
+                if (left.isEmpty()) {
+                    return;
+                }
+                if (System.nanoTime() - begunNs >= SLOW_END_NS) {
+                    endsSlowly(term, left);
+                }
+                LockSupport.parkNanos(this, pauseNs);
+            }
+        } finally {
+            slowEnds.remove(term);
+        }
+    }
+
+    private void endsSlowly(Term term, List<OwnedPartition> left) {
+        // Work that hangs must not keep this instance from the member lease for good.
+        if (!term.isHeld()) {
+            throw new IllegalStateException("The term is over, but this work hasn't stopped: " + left);
+        }
+        if (slowEnds.add(term)) {
+            setup.requestPoll().run();
+        }
+    }
+
+    /** The stopped partitions that would have to wait for the other work of their term. */
+    List<OwnedPartition> heldBack() {
+        return all().stream()
+                .filter(partition -> slowEnds.contains(partition.term()))
+                .filter(partition -> partition.is(Stage.STOPPED) && partition.stays())
+                .toList();
+    }
+}

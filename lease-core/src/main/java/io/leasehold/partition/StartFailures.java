@@ -1,0 +1,125 @@
+package io.leasehold.partition;
+
+import io.leasehold.internal.telemetry.Failures;
+import io.leasehold.partition.PartitionProblem.Kind;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The partitions whose work can't begin here. Thread-safe.
+ *
+ * <p>Retries back off. After three attempts, this instance refuses the partition and accepts no further ones, because the cause
+ * may be the instance. After the longest back-off, it accepts one as a trial. A start that succeeds ends the limit.
+ */
+final class StartFailures {
+    private static final int ATTEMPTS = 3;
+    private static final int LONGEST_BACK_OFF_INTERVALS = 12;
+    private static final int REMEMBERED_BACK_OFFS = 3;
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    /** @param lost whether the checkpoints are missing, so that no other instance could begin either */
+    private record Failure(int attempts, long atNs, String cause, boolean lost) {
+        boolean isRefused() {
+            return attempts >= ATTEMPTS && !lost;
+        }
+    }
+
+    private final Setup setup;
+    private final long longestBackOffNs;
+    private final Map<Integer, Failure> failures = new TreeMap<>();
+    private @Nullable Long warnedAtNs;
+    private long refusedAtNs;
+    private boolean recovered;
+
+    StartFailures(Setup setup) {
+        this.setup = setup;
+        this.longestBackOffNs = LONGEST_BACK_OFF_INTERVALS * setup.intervalNs();
+    }
+
+    synchronized void failed(OwnedPartition partition, Throwable cause) {
+        long nowNs = setup.nowNs();
+        Failure before = failures.get(partition.number());
+        int attempts = before == null ? 1 : before.attempts + 1;
+        boolean lost = cause instanceof PartitionRecord.LostException;
+        failures.put(partition.number(), new Failure(attempts, nowNs, Failures.describe(cause), lost));
+        if (attempts == ATTEMPTS) {
+            refusedAtNs = nowNs;
+            recovered = false;
+        }
+        // Thousands of partitions can fail for one reason. ProblemLog names them.
+        if (attempts == 1 && !lost && (warnedAtNs == null || nowNs - warnedAtNs >= longestBackOffNs)) {
+            warnedAtNs = nowNs;
+            LOG.warn("{}: the work can't be started; retrying", partition, cause);
+        } else {
+            LOG.debug("{}: the work can't be started", partition, cause);
+        }
+    }
+
+    synchronized void succeeded(int partition) {
+        failures.remove(partition);
+        recovered = true;
+    }
+
+    synchronized boolean isFailing(int partition) {
+        return failures.containsKey(partition);
+    }
+
+    synchronized boolean mayRetry(int partition) {
+        Failure last = failures.get(partition);
+        return last == null
+                || setup.nowNs() - last.atNs
+                        >= Math.min(longestBackOffNs, setup.pollNs() << Math.min(last.attempts - 1, 6));
+    }
+
+    /** Forgets the failures of partitions that have left, once they say nothing about this instance any more. */
+    synchronized void forgetOthersThan(Set<Integer> owned) {
+        long nowNs = setup.nowNs();
+        failures.entrySet()
+                .removeIf(entry -> !owned.contains(entry.getKey())
+                        && (recovered
+                                || !entry.getValue().isRefused()
+                                || nowNs - entry.getValue().atNs >= REMEMBERED_BACK_OFFS * longestBackOffNs));
+    }
+
+    synchronized Set<Integer> refused() {
+        return failures.entrySet().stream()
+                .filter(entry -> entry.getValue().isRefused())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    /** How many partitions this instance accepts in all, given those that it owns. */
+    synchronized int limit(Set<Integer> owned) {
+        Set<Integer> refused = refused();
+        if (refused.isEmpty()) {
+            return setup.count();
+        }
+        int accepted =
+                (int) owned.stream().filter(each -> !refused.contains(each)).count();
+        boolean isOnTrial = owned.stream().anyMatch(each -> isFailing(each) && !refused.contains(each));
+        return setup.nowNs() - refusedAtNs >= longestBackOffNs && !isOnTrial ? accepted + 1 : accepted;
+    }
+
+    synchronized List<PartitionProblem> problems() {
+        return failures.entrySet().stream()
+                .filter(entry -> entry.getValue().lost || entry.getValue().isRefused())
+                .map(entry -> problem(entry.getKey(), entry.getValue()))
+                .toList();
+    }
+
+    private static PartitionProblem problem(int partition, Failure failure) {
+        return failure.lost
+                ? new PartitionProblem(partition, Kind.CHECKPOINTS_LOST, PartitionRecord.LOST)
+                : new PartitionProblem(
+                        partition,
+                        Kind.BEGIN_FAILS,
+                        "The work can't be started here, so it goes to another instance if one accepts it. "
+                                + failure.cause);
+    }
+}
