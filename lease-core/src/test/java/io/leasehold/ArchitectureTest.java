@@ -90,6 +90,7 @@ class ArchitectureTest {
                 .containsOnly(
                         "DirectoryWatcher", // The watch service needs a waiting thread.
                         "SessionExecutor", // A JDBC call can block beyond its timeout.
+                        "ExtraWorkers", // Commits of different partitions run in parallel.
                         "TransactionLimit", // Ends the transactions that block a new leader.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
                         "PodProcess"); // Checks in the background that its pod is visible.

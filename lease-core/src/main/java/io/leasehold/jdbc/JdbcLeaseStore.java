@@ -1,15 +1,24 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.MemberNames;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.io.Closeable;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +46,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     private final Notifications notifications;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile String reported = "";
+    private volatile LeaseTable.@Nullable Polled polled;
 
     JdbcLeaseStore(
             SessionExecutor sessions,
@@ -73,6 +83,57 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
             return sessions.call(this::select).map(this::snapshot).orElse(LeaseSnapshot.empty(location()));
         } catch (SQLException e) {
             throw failure("could not be read", e);
+        }
+    }
+
+    /** Reads the leases of the same {@link JdbcStores} together, and any others one by one. */
+    @Override
+    public List<LeaseSnapshot> readAll(List<LeaseStore> leases) throws LeaseStoreException {
+        Set<String> names = new LinkedHashSet<>();
+        Map<String, LeaseTable.Polled> known = new HashMap<>();
+        for (LeaseStore lease : leases) {
+            if (lease instanceof JdbcLeaseStore sibling && sibling.sessions == sessions) {
+                names.add(sibling.name);
+                Optional.ofNullable(sibling.polled).ifPresent(before -> known.put(sibling.name, before));
+            }
+        }
+        Map<String, LeaseTable.Polled> rows = names.isEmpty() ? Map.of() : poll(names, known);
+        List<LeaseSnapshot> found = new ArrayList<>();
+        for (LeaseStore lease : leases) {
+            found.add(
+                    lease instanceof JdbcLeaseStore sibling && sibling.sessions == sessions
+                            ? sibling.remember(rows.get(sibling.name))
+                            : lease.read());
+        }
+        return found;
+    }
+
+    private Map<String, LeaseTable.Polled> poll(Set<String> names, Map<String, LeaseTable.Polled> known)
+            throws LeaseStoreException {
+        try {
+            LeaseTable leases = new LeaseTable(table, sessions.product());
+            return sessions.call(session -> leases.poll(session, names, known));
+        } catch (SQLException e) {
+            throw failure("and the other members could not be read", e);
+        }
+    }
+
+    private LeaseSnapshot remember(LeaseTable.@Nullable Polled now) {
+        polled = now;
+        return now == null ? LeaseSnapshot.empty(location()) : snapshot(now.row());
+    }
+
+    @Override
+    public OptionalInt highestMember() throws LeaseStoreException {
+        if (!MemberNames.isFirst(name)) {
+            return OptionalInt.empty();
+        }
+        try {
+            LeaseTable leases = new LeaseTable(table, sessions.product());
+            List<String> names = sessions.call(session -> leases.namesWithPrefix(session, MemberNames.prefix(name)));
+            return OptionalInt.of(MemberNames.highest(name, names.stream()));
+        } catch (SQLException e) {
+            throw failure("and the other members could not be listed", e);
         }
     }
 

@@ -1,10 +1,12 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.internal.DatabaseProduct;
+import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
+import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -29,30 +31,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcStateStore extends ConditionalStateStore {
     private static final String COLUMNS = "name, lease_id, holder, epoch, sequence, entries";
-    private static final long SIZE_LIMIT = 16L * 1024 * 1024;
-    /** The part of a MySQL packet that is reserved for the rest of the statement. */
-    private static final long STATEMENT_BYTES = 16L * 1024;
+    private static final int NAME_LENGTH = 200;
+    private static final int HIGHEST_PARTITION = 9_999;
+    /** Shorter entries cost less to transfer than to compare. */
+    private static final int LARGE_ENTRIES = 1024;
 
+    private static final String MYSQL_DIGEST = "sha2(convert(entries using utf8mb4), 256)";
+    private static final String POSTGRESQL_DIGEST = "encode(sha256(convert_to(entries, 'UTF8')), 'hex')";
+
+    /** Entries that were read, and the digest of their text. */
+    private record Cached(String digest, Map<String, String> entries) {}
+
+    private final StateTable shared;
     private final JdbcTransactions transactions;
     private final String name;
-
+    private final boolean isPartition;
     private final String table;
     private final SessionExecutor sessions;
-    private final TableCheck tableCheck;
-    private volatile long sizeLimit = SIZE_LIMIT;
+    private volatile @Nullable Cached cached;
 
-    JdbcStateStore(
-            DataSource dataSource,
-            SessionExecutor sessions,
-            TableCheck tableCheck,
-            String name,
-            JdbcStores.Options options) {
-        this.transactions = new JdbcTransactions(this, dataSource, sessions, name, options);
+    JdbcStateStore(StateTable shared, String name, boolean isPartition) {
+        this.shared = shared;
+        this.transactions = new JdbcTransactions(this, shared, name);
         this.name = name;
-
-        this.table = options.stateTable();
-        this.sessions = sessions;
-        this.tableCheck = tableCheck;
+        this.isPartition = isPartition;
+        this.table = shared.options.stateTable();
+        this.sessions = shared.sessions;
     }
 
     /**
@@ -69,18 +73,53 @@ public final class JdbcStateStore extends ConditionalStateStore {
         return (JdbcStateStore) new JdbcStores(dataSource, options.toOptions()).state(leaseName);
     }
 
+    /** A row of the same table. Empty for every number if the name of the highest partition wouldn't fit its column. */
+    @Override
+    public Optional<StateStore> partition(int number) {
+        String longest = MemberNames.partition(name, Math.max(number, HIGHEST_PARTITION));
+        return longest.length() > NAME_LENGTH
+                ? Optional.empty()
+                : Optional.of(new JdbcStateStore(shared, MemberNames.partition(name, number), true));
+    }
+
+    <T> T call(SessionExecutor.Work<T> work) throws SQLException {
+        return isPartition ? sessions.callForPartition(work) : sessions.call(work);
+    }
+
+    /** A leader reads its state at every renewal, so the server omits large entries that are unchanged. */
     @Override
     protected @Nullable StateRecord read() {
         try {
-            return sessions.call(this::select).orElse(null);
+            Cached known = cached;
+            String digest = known == null ? null : digestFunction(sessions.product());
+            return call(session -> known == null || digest == null ? select(session) : select(session, digest, known))
+                    .orElse(null);
         } catch (SQLException e) {
             throw failure("could not be read", e);
         }
     }
 
+    private static @Nullable String digestFunction(DatabaseProduct product) {
+        return switch (product) {
+            case POSTGRESQL -> POSTGRESQL_DIGEST;
+            case MARIADB, MYSQL -> MYSQL_DIGEST;
+            case H2, OTHER -> null;
+        };
+    }
+
     private Optional<StateRecord> select(Session session) throws SQLException {
         try (PreparedStatement statement = session.prepare(select(""))) {
             return read(statement);
+        }
+    }
+
+    private Optional<StateRecord> select(Session session, String digest, Cached known) throws SQLException {
+        String sql = "select name, lease_id, holder, epoch, sequence, case when " + digest
+                + " = ? then null else coalesce(entries, '') end as entries from " + table + " where name = ?";
+        try (PreparedStatement statement = session.prepare(sql)) {
+            statement.setString(1, known.digest());
+            statement.setString(2, name);
+            return read(statement, known);
         }
     }
 
@@ -90,27 +129,39 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     Optional<StateRecord> read(PreparedStatement statement) throws SQLException {
         statement.setString(1, name);
+        return read(statement, null);
+    }
+
+    /** @param known what a null in the column {@code entries} stands for */
+    private Optional<StateRecord> read(PreparedStatement statement, @Nullable Cached known) throws SQLException {
         try (ResultSet result = statement.executeQuery()) {
             if (!result.next()) {
                 return Optional.empty();
             }
             TableCheck.requireExactName(name, result, table);
-            return Optional.of(record(result));
+            return Optional.of(record(result, known));
         }
     }
 
-    private StateRecord record(ResultSet row) throws SQLException {
+    private StateRecord record(ResultSet row, @Nullable Cached known) throws SQLException {
         String leaseId = row.getString("lease_id");
         String holder = row.getString("holder");
         long epoch = row.getLong("epoch");
         long sequence = row.getLong("sequence");
-        String entries = row.getString("entries");
+        String text = row.getString("entries");
+        Map<String, String> entries = text != null ? parse(text) : known != null ? known.entries() : null;
         if (leaseId == null || holder == null || entries == null || epoch < 1 || sequence < 0) {
             throw unreadable("a column is null or out of range");
         }
+        return new StateRecord(leaseId, holder, epoch, sequence, entries);
+    }
+
+    private Map<String, String> parse(String text) {
         try {
-            return new StateRecord(
-                    leaseId, holder, epoch, sequence, Json.readEntries(entries.getBytes(StandardCharsets.UTF_8)));
+            byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+            Map<String, String> entries = Map.copyOf(Json.readEntries(bytes));
+            cached = bytes.length < LARGE_ENTRIES ? null : new Cached(digest(bytes), entries);
+            return entries;
         } catch (UnreadableException e) {
             throw unreadable("its entries: " + e.getMessage());
         }
@@ -126,9 +177,9 @@ public final class JdbcStateStore extends ConditionalStateStore {
         try {
             DatabaseProduct product = sessions.product();
             if (expected != null && expected.sameTerm(next)) {
-                return sessions.call(session -> update(session, expected, next));
+                return call(session -> update(session, expected, next));
             }
-            return sessions.call(session -> openTerm(session, product, expected, next));
+            return call(session -> openTerm(session, product, expected, next));
         } catch (SQLException e) {
             throw failure("was not written, or may have been, with epoch " + next.epoch(), e);
         }
@@ -136,10 +187,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private boolean openTerm(Session session, DatabaseProduct product, @Nullable StateRecord expected, StateRecord next)
             throws SQLException {
-        if (product.isMysqlFamily()) {
-            // Escaping can double the size of a text.
-            long packet = Long.parseLong(session.value("select @@max_allowed_packet"));
-            sizeLimit = Math.min(SIZE_LIMIT, (packet - STATEMENT_BYTES) / 2);
+        if (product.isMysqlFamily() && !(isPartition && shared.knowsPacketSize())) {
+            shared.readPacketSize(session);
         }
         if (expected == null) {
             return insert(session, next);
@@ -150,7 +199,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     @Override
     protected long sizeLimit() {
-        return sizeLimit;
+        return shared.sizeLimit();
     }
 
     private boolean insert(Session session, StateRecord next) throws SQLException {
@@ -177,7 +226,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     String update(boolean sameTerm) throws SQLException {
         // With a digest, the old entries take no room in MySQL's packet.
-        String entries = sessions.product().isMysqlFamily() ? "sha2(convert(entries using utf8mb4), 256)" : "entries";
+        String entries = sessions.product().isMysqlFamily() ? MYSQL_DIGEST : "entries";
         return "update " + table + " set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ?"
                 + " where name = ? and epoch = ? and holder = ? and sequence = ?"
                 + (sameTerm ? " and " + entries + " = ?" : "");
@@ -191,7 +240,10 @@ public final class JdbcStateStore extends ConditionalStateStore {
         statement.setLong(9, expected.sequence());
         if (sameTerm) {
             statement.setString(
-                    10, sessions.product().isMysqlFamily() ? digest(expected.entries()) : text(expected.entries()));
+                    10,
+                    sessions.product().isMysqlFamily()
+                            ? digest(Json.writeEntries(expected.entries()))
+                            : text(expected.entries()));
         }
         return Session.write(statement);
     }
@@ -210,9 +262,9 @@ public final class JdbcStateStore extends ConditionalStateStore {
         statement.setString(6, name);
     }
 
-    private static String digest(Map<String, String> entries) {
+    private static String digest(byte[] text) {
         try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Json.writeEntries(entries)));
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }
@@ -225,7 +277,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     @Override
     public void check() {
         try {
-            tableCheck.run(table, COLUMNS);
+            shared.check.run(table, COLUMNS);
         } catch (SQLException e) {
             SqlFailure.requireSuitable(e, "the state at " + location(), table);
             throw failure("could not be read", e);

@@ -66,11 +66,11 @@ public final class JdbcStores {
         }
     }
 
-    private final DataSource dataSource;
     private final Options options;
     private final Notifications notifications = new Notifications();
     private final SessionExecutor sessions;
     private final TableCheck tableCheck;
+    private final StateTable states;
 
     /**
      * Names a database.
@@ -80,10 +80,10 @@ public final class JdbcStores {
      * @param options the tables, and how long a statement may take
      */
     public JdbcStores(DataSource dataSource, Options options) {
-        this.dataSource = dataSource;
         this.options = options;
         this.sessions = new SessionExecutor(dataSource, options, notifications);
         this.tableCheck = new TableCheck(sessions);
+        this.states = new StateTable(dataSource, sessions, tableCheck, options);
     }
 
     /**
@@ -103,6 +103,6 @@ public final class JdbcStores {
      * @return the store of its state
      */
     public ConditionalStateStore state(String name) {
-        return new JdbcStateStore(dataSource, sessions, tableCheck, name, options);
+        return new JdbcStateStore(states, name, false);
     }
 }

@@ -24,18 +24,13 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     private final JdbcStores.Options options;
     private final TableIdentity identity;
 
-    JdbcTransactions(
-            JdbcStateStore store,
-            DataSource dataSource,
-            SessionExecutor sessions,
-            String name,
-            JdbcStores.Options options) {
+    JdbcTransactions(JdbcStateStore store, StateTable table, String name) {
         this.store = store;
-        this.dataSource = dataSource;
-        this.sessions = sessions;
+        this.dataSource = table.dataSource;
+        this.sessions = table.sessions;
         this.name = name;
-        this.options = options;
-        this.identity = new TableIdentity(sessions, options.stateTable());
+        this.options = table.options;
+        this.identity = table.identity;
     }
 
     @Override
@@ -121,7 +116,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public <T extends @Nullable Object> T inTransaction(BiFunction<Connection, Duration, T> work) {
         try {
-            return sessions.call(session -> committed(session.connection(), work));
+            return store.call(session -> committed(session.connection(), work));
         } catch (SQLException e) {
             throw store.failure("was not written, or may have been", e);
         }

@@ -23,6 +23,9 @@ final class LeaseRow {
     /** The columns before this one are numbers. */
     private static final int FIRST_TEXT = 2;
 
+    /** The columns that a renewal changes. */
+    private static final List<String> RENEWED = List.of("sequence", "expires_at", "state");
+
     private static final int PROCESS = 8;
     private static final int TERMS = 9;
 
@@ -37,6 +40,23 @@ final class LeaseRow {
     /** All columns, in the order in which they are read and bound. */
     static String columns() {
         return String.join(", ", COLUMNS);
+    }
+
+    static String renewedColumns() {
+        return String.join(", ", RENEWED);
+    }
+
+    static String stableColumns() {
+        return COLUMNS.stream().filter(column -> !RENEWED.contains(column)).collect(Collectors.joining(", "));
+    }
+
+    /** This row with the {@link #renewedColumns()} of the result. */
+    LeaseRow renewed(ResultSet result) throws SQLException {
+        List<@Nullable String> renewed = new ArrayList<>(values);
+        for (String column : RENEWED) {
+            renewed.set(COLUMNS.indexOf(column), result.getString(column));
+        }
+        return checked(renewed);
     }
 
     /** The columns of this row, to be set. */
@@ -73,6 +93,10 @@ final class LeaseRow {
         for (String column : COLUMNS) {
             values.add(result.getString(column));
         }
+        return checked(values);
+    }
+
+    private static LeaseRow checked(List<@Nullable String> values) throws SQLException {
         for (int i = 0; i < FIRST_TEXT; i++) {
             requireNumber(COLUMNS.get(i), values.get(i));
         }

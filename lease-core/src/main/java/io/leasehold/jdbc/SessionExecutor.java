@@ -11,7 +11,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -26,6 +26,8 @@ import org.slf4j.LoggerFactory;
  * <p>Calls wait in a queue, and a worker with one connection runs them in order. If the queue stalls, because a statement
  * hangs or waits for a lock, another worker starts. While a lease is open, one worker keeps its connection, so that an
  * exhausted pool can't prevent a renewal. That worker is replaced regularly, so that the pool can retire the connection.
+ *
+ * <p>The calls of partitions queue behind all others. While several of them wait, {@link ExtraWorkers} help with the queue.
  */
 final class SessionExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(SessionExecutor.class);
@@ -47,7 +49,8 @@ final class SessionExecutor {
     private final JdbcStores.Options options;
     private final Notifications notifications;
     private final Executor afterPeriod;
-    private final BlockingQueue<SessionTask<?>> queue = new LinkedBlockingQueue<>();
+    private final BlockingQueue<SessionTask<?>> queue = new PriorityBlockingQueue<>(16, SessionTask.ORDER);
+    private final ExtraWorkers extras;
     private final List<Worker> workers = new ArrayList<>();
     private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
     private volatile @Nullable DatabaseProduct product;
@@ -69,6 +72,7 @@ final class SessionExecutor {
         this.options = options;
         this.notifications = notifications;
         this.afterPeriod = afterPeriod;
+        this.extras = new ExtraWorkers(queue, this::connect, this::startWorkerIfQueued);
     }
 
     /** One statement. A retry runs it again from the start. */
@@ -94,14 +98,14 @@ final class SessionExecutor {
     /** After the last lease, waits up to a timeout until all connections are returned. Later calls still work. */
     void leaseClosed() {
         synchronized (this) {
-            if (--openLeases > 0 || workers.isEmpty()) {
+            if (--openLeases > 0 || (workers.isEmpty() && !extras.isConnected())) {
                 return;
             }
         }
         try {
             // Wakes the idle worker so that it returns its connection.
-            boolean unused = callOnce(session -> true);
-            allEnded().get(options.timeoutMs(), TimeUnit.MILLISECONDS);
+            boolean unused = callOnce(new SessionTask<>(session -> true));
+            CompletableFuture.allOf(allEnded(), extras.allEnded()).get(options.timeoutMs(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (SQLException | ExecutionException | TimeoutException e) {
@@ -116,9 +120,23 @@ final class SessionExecutor {
 
     /** Retries after a conflict and on a read-only connection. Each attempt ends within twice the timeout. */
     <T> T call(Work<T> work) throws SQLException {
+        return call(work, false);
+    }
+
+    /** Like {@link #call(Work)}, but yields to other calls, and may run in parallel with those of other partitions. */
+    <T> T callForPartition(Work<T> work) throws SQLException {
+        extras.callBegan();
+        try {
+            return call(work, true);
+        } finally {
+            extras.callEnded();
+        }
+    }
+
+    private <T> T call(Work<T> work, boolean forPartition) throws SQLException {
         for (int attempt = 1; ; attempt++) {
             try {
-                return callOnce(work);
+                return callOnce(new SessionTask<>(work, forPartition));
             } catch (SQLException e) {
                 SqlFailure kind = SqlFailure.of(e);
                 if (kind == SqlFailure.READ_ONLY && attempt <= RECONNECTS_PER_PERIOD && reconnects.tryAcquire()) {
@@ -131,8 +149,7 @@ final class SessionExecutor {
         }
     }
 
-    private <T> T callOnce(Work<T> work) throws SQLException {
-        SessionTask<T> task = new SessionTask<>(work);
+    private <T> T callOnce(SessionTask<T> task) throws SQLException {
         try {
             return submitAndWait(task);
         } catch (TimeoutException e) {
@@ -165,18 +182,40 @@ final class SessionExecutor {
             throw new InterruptedException();
         }
         queue.add(task);
-        startWorker(1, null);
+        startWorkerFor(task, 1);
         int leftMs = 2 * options.timeoutMs();
         for (; leftMs > STALL_MS; leftMs -= STALL_MS) {
             try {
                 return task.result().get(STALL_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
                 if (queue.contains(task)) {
-                    startWorker(MAX_WORKERS, null);
+                    startWorkerFor(task, MAX_WORKERS);
                 }
             }
         }
         return task.result().get(leftMs, TimeUnit.MILLISECONDS);
+    }
+
+    /** A stalled partition starts no ordinary worker beyond the first, because a renewal may need the others. */
+    private void startWorkerFor(SessionTask<?> task, int limit) {
+        if (!task.isForPartition()) {
+            startWorker(limit, null);
+            return;
+        }
+        if (!extras.isConnected()) {
+            startWorker(1, null);
+        }
+        extras.startIfNeeded(limit > 1);
+    }
+
+    private void startWorkerIfQueued() {
+        if (!queue.isEmpty()) {
+            startWorker(1, null);
+        }
+    }
+
+    private Session connect() throws SQLException {
+        return new Session(dataSource.getConnection(), options);
     }
 
     private synchronized void startWorker(int limit, @Nullable Worker predecessor) {
@@ -208,7 +247,7 @@ final class SessionExecutor {
     /** Fails the queued tasks, unless another worker has a connection to run them on. */
     private synchronized void connectFailed(Worker worker, Throwable failure) {
         remove(worker);
-        if (count(State.IDLE) + count(State.BUSY) == 0) {
+        if (count(State.IDLE) + count(State.BUSY) == 0 && !extras.isConnected()) {
             for (SessionTask<?> task = queue.poll(); task != null; task = queue.poll()) {
                 task.result().completeExceptionally(failure);
             }
@@ -259,7 +298,7 @@ final class SessionExecutor {
         public void run() {
             Session session;
             try {
-                session = new Session(dataSource.getConnection(), options);
+                session = connect();
             } catch (Throwable e) {
                 connectFailed(this, e);
                 return;

@@ -1,19 +1,39 @@
 package io.leasehold.jdbc;
 
 import java.sql.SQLException;
+import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** One statement and its result. Unlike a {@code FutureTask}, it is cancelled by aborting its connection. */
 final class SessionTask<T extends @Nullable Object> {
+    /** Partitions come last, so that no number of commits delays a renewal. Otherwise, the first to arrive is the first to run. */
+    static final Comparator<SessionTask<?>> ORDER = Comparator.<SessionTask<?>, Boolean>comparing(
+                    task -> task.forPartition)
+            .thenComparingLong(task -> task.arrival);
+
+    private static final AtomicLong ARRIVALS = new AtomicLong();
+
     private final SessionExecutor.Work<T> work;
+    private final boolean forPartition;
+    private final long arrival = ARRIVALS.incrementAndGet();
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private Runnable completion = () -> {};
     private @Nullable Session runningOn;
     private boolean cancelled;
 
     SessionTask(SessionExecutor.Work<T> work) {
+        this(work, false);
+    }
+
+    SessionTask(SessionExecutor.Work<T> work, boolean forPartition) {
         this.work = work;
+        this.forPartition = forPartition;
+    }
+
+    boolean isForPartition() {
+        return forPartition;
     }
 
     CompletableFuture<T> result() {

@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -22,6 +23,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
@@ -140,6 +143,78 @@ class SessionExecutorTest {
         });
         assertThat(sessions.call(STATEMENT)).isTrue();
         sessions.leaseClosed();
+    }
+
+    @Test
+    void partitionsBorrowABoundedNumberOfConnectionsAndLeaveRoomForARenewal() throws Exception {
+        List<Connection> connections = new CopyOnWriteArrayList<>();
+        SessionExecutor sessions = sessions(Duration.ofMinutes(1), () -> {
+            Connection connection = TestDatabase.H2_MEMORY.pool().getConnection();
+            connections.add(connection);
+            return connection;
+        });
+        AtomicInteger running = new AtomicInteger();
+        List<Thread> callers = Stream.generate(() -> startPartitionCall(sessions, session -> {
+                    running.incrementAndGet();
+                    awaitOver();
+                    return true;
+                }))
+                .limit(30)
+                .toList();
+        await().until(() -> running.get() >= 15);
+
+        int runningAtRenewal = sessions.call(session -> running.get());
+        assertThat(runningAtRenewal).isLessThanOrEqualTo(16);
+
+        over.countDown();
+        for (Thread caller : callers) {
+            caller.join();
+        }
+        assertThat(running).hasValue(30);
+        await().until(() -> connections.stream().allMatch(SessionExecutorTest::isClosed));
+    }
+
+    @Test
+    void withAnExhaustedPoolPartitionsShareTheKeptConnectionAndARenewalComesFirst() throws Exception {
+        AtomicBoolean exhausted = new AtomicBoolean();
+        SessionExecutor sessions = sessions(Duration.ofMinutes(1), () -> {
+            if (exhausted.getAndSet(true)) {
+                throw new SQLTimeoutException("The pool is exhausted");
+            }
+            return TestDatabase.H2_MEMORY.pool().getConnection();
+        });
+        sessions.leaseOpened();
+        List<String> order = new CopyOnWriteArrayList<>();
+        List<Thread> callers = new ArrayList<>(List.of(startHangingCall(sessions)));
+        for (int i = 0; i < 3; i++) {
+            callers.add(startPartitionCall(sessions, session -> order.add("commit")));
+        }
+        await().until(() -> callers.stream().allMatch(SessionExecutorTest::isWaiting));
+        Thread renewal = start(() -> sessions.call(session -> order.add("renewal")));
+        callers.add(renewal);
+        await().until(() -> isWaiting(renewal));
+
+        over.countDown();
+        for (Thread caller : callers) {
+            caller.join();
+        }
+
+        assertThat(order).containsExactly("renewal", "commit", "commit", "commit");
+        sessions.leaseClosed();
+    }
+
+    private static boolean isWaiting(Thread caller) {
+        return caller.getState() == Thread.State.TIMED_WAITING;
+    }
+
+    private static Thread startPartitionCall(SessionExecutor sessions, SessionExecutor.Work<Boolean> work) {
+        return start(() -> sessions.callForPartition(work));
+    }
+
+    private static Thread start(Callable<Boolean> call) {
+        Thread caller = new Thread(() -> assertThatNoException().isThrownBy(call::call));
+        caller.start();
+        return caller;
     }
 
     private Thread startHangingCall(SessionExecutor sessions) {
