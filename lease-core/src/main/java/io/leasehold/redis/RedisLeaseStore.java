@@ -5,8 +5,10 @@ import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.lettuce.core.KeyValue;
+import io.lettuce.core.RedisFuture;
 import java.io.Closeable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -30,6 +32,7 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
     private static final byte[] RECORD = RedisKeys.bytes("record");
     private static final byte[] TERMS = RedisKeys.bytes("terms");
 
+    private final RedisStores stores;
     private final RedisNotices notices;
     private final RedisHash hash;
     private final String key;
@@ -38,6 +41,7 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
 
     RedisLeaseStore(RedisStores stores, String leaseName) {
         RedisKeys keys = stores.keys(leaseName);
+        this.stores = stores;
         this.notices = stores.notices();
         this.hash = new RedisHash(stores, keys.lease());
         this.key = keys.lease();
@@ -66,6 +70,52 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
             throw unreadable(e);
         }
         notices.keep();
+        return snapshot(found);
+    }
+
+    /** Reads in one round trip if all leases belong to the same {@link RedisStores}. */
+    @Override
+    public List<LeaseSnapshot> readAll(List<LeaseStore> leases) throws LeaseStoreException {
+        List<RedisLeaseStore> siblings = new ArrayList<>();
+        for (LeaseStore lease : leases) {
+            if (lease instanceof RedisLeaseStore sibling && sibling.stores == stores) {
+                siblings.add(sibling);
+            }
+        }
+        if (siblings.isEmpty() || siblings.size() < leases.size()) {
+            return super.readAll(leases);
+        }
+        List<RedisFuture<List<KeyValue<byte[], byte[]>>>> answers = pipeline(siblings);
+        List<LeaseSnapshot> found = new ArrayList<>();
+        for (int i = 0; i < siblings.size(); i++) {
+            var answer = answers.get(i).toCompletableFuture();
+            boolean succeeded = answer.isDone() && !answer.isCompletedExceptionally();
+            // A read of its own reports why a key was refused.
+            found.add(
+                    succeeded
+                            ? siblings.get(i).snapshot(answer.join())
+                            : siblings.get(i).read());
+        }
+        return found;
+    }
+
+    /** Waits only for the last answer, because the server answers in order. */
+    private List<RedisFuture<List<KeyValue<byte[], byte[]>>>> pipeline(List<RedisLeaseStore> leases)
+            throws LeaseStoreException {
+        List<RedisFuture<List<KeyValue<byte[], byte[]>>>> answers = new ArrayList<>();
+        try {
+            List<KeyValue<byte[], byte[]>> unused = hash.ask((commands, own) -> {
+                leases.forEach(lease -> answers.add(commands.hmget(RedisKeys.bytes(lease.key), EPOCH, RECORD, TERMS)));
+                return answers.get(answers.size() - 1);
+            });
+        } catch (RedisFailure e) {
+            throw leases.get(leases.size() - 1).unreadable(e);
+        }
+        notices.keep();
+        return answers;
+    }
+
+    private LeaseSnapshot snapshot(List<KeyValue<byte[], byte[]>> found) throws LeaseStoreException {
         String epoch = text(found.get(0).getValueOrElse(new byte[0]));
         byte[] record = found.get(1).getValueOrElse(new byte[0]);
         String terms = new String(found.get(2).getValueOrElse(new byte[0]), StandardCharsets.UTF_8);

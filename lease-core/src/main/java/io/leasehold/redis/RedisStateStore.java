@@ -1,8 +1,10 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
+import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.lettuce.core.api.async.RedisHashAsyncCommands;
 import java.nio.ByteBuffer;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +34,17 @@ public final class RedisStateStore extends ConditionalStateStore {
     /** No text in UTF-8 is this. */
     private static final byte[] ABSENT = {(byte) 0xff};
 
+    private final RedisStores stores;
+    private final String leaseName;
     private final RedisHash hash;
 
     /** Never reset: any record of another term that this object has returned may be in format 1. */
     private volatile boolean sawFormat1;
 
     RedisStateStore(RedisStores stores, String leaseName) {
-        hash = new RedisHash(stores, stores.keys(leaseName).state());
+        this.stores = stores;
+        this.leaseName = leaseName;
+        this.hash = new RedisHash(stores, stores.keys(leaseName).state());
     }
 
     /**
@@ -51,6 +58,12 @@ public final class RedisStateStore extends ConditionalStateStore {
     @Deprecated
     public RedisStateStore(RedisConnections connections, String leaseName, RedisStoreOptions options) {
         this(connections.stores(options), leaseName);
+    }
+
+    /** A hash of its own, under the same prefix. */
+    @Override
+    public Optional<StateStore> partition(int number) {
+        return Optional.of(new RedisStateStore(stores, MemberNames.partition(leaseName, number)));
     }
 
     @Override

@@ -34,7 +34,7 @@ final class RedisHandles implements AfterEachCallback {
         return new RedisStateStore(open(), name);
     }
 
-    private RedisStores open() {
+    RedisStores open() {
         RedisStores stores = RedisServer.shared().stores(PATIENCE);
         opened.add(stores);
         return stores;

@@ -8,6 +8,7 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.ConditionalStateContract;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.LeaderState;
+import io.leasehold.state.PartitionStateContract;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreContract;
 import io.leasehold.state.StateStoreRaceContract;
@@ -54,6 +55,19 @@ class RedisStateStoreTest {
         @Override
         protected StateStore newHandle() {
             return handles.state();
+        }
+    }
+
+    @Nested
+    class Partitions extends PartitionStateContract {
+        @Override
+        protected StateStore firstMember() {
+            return handles.open().state(handles.name() + "-0");
+        }
+
+        @Override
+        protected void deleteFirstMember() {
+            RedisServer.shared().command("DEL", "lease:{" + handles.name() + "-0}:state");
         }
     }
 }
