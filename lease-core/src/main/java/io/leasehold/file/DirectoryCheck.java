@@ -93,6 +93,20 @@ final class DirectoryCheck {
         }
     }
 
+    /** Creates a directory that holds only other directories. Throws like {@link #requireUsable}. */
+    void requireCreated() throws IOException {
+        requirePlace();
+        try {
+            files.createDirectory(path);
+        } catch (IOException e) {
+            LeaseConfigurationException refusal = refusal(e);
+            if (refusal != null) {
+                throw refusal;
+            }
+            throw e;
+        }
+    }
+
     /** Refuses a listing that has no marker and is not that of a new directory. The message suggests the given marker. */
     void requireEmpty(List<String> names, String marker) throws IOException {
         List<String> others = others(names);

@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.Marker;
 import io.leasehold.internal.json.Json.UnreadableException;
@@ -10,6 +11,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,10 +51,16 @@ final class EpochDirectory {
     private final WholeFiles whole;
     private final TermNames termNames;
     private final LinkTarget target;
+    private final boolean ofPartition;
     private volatile @Nullable Seen seen;
     private volatile String reported = "";
 
     EpochDirectory(Path path, Kind kind, String leaseName, FileOperations files) {
+        this(path, kind, leaseName, files, false);
+    }
+
+    private EpochDirectory(Path path, Kind kind, String leaseName, FileOperations files, boolean ofPartition) {
+        this.ofPartition = ofPartition;
         this.path = path;
         this.kind = kind;
         this.leaseName = leaseName;
@@ -73,8 +82,27 @@ final class EpochDirectory {
         return new MixedDirectory(path, files, termNames);
     }
 
+    Optional<MemberDirectories> members() {
+        return MemberDirectories.around(path, files);
+    }
+
+    /** The directory of a partition's state. Does no I/O. */
+    Optional<EpochDirectory> partition(int number) {
+        String name = MemberNames.partition(leaseName, number);
+        return members()
+                .map(members -> new EpochDirectory(
+                        members.partitions().resolve(Integer.toString(number)), Kind.STATE, name, files, true));
+    }
+
+    boolean isOfPartition() {
+        return ofPartition;
+    }
+
     /** See {@link DirectoryCheck#requireUsable}. */
     void requireUsable(boolean create) throws IOException {
+        if (ofPartition) {
+            new DirectoryCheck(parent(), files, create).requireCreated();
+        }
         new DirectoryCheck(path, files, create).requireUsable(this, Mount.of(path));
     }
 
@@ -226,9 +254,13 @@ final class EpochDirectory {
 
     /** Creates the marker where there is none and nothing else either; another process may be faster. */
     void createMarker(String id, boolean createDirectory) throws IOException {
+        if (ofPartition) {
+            files.createDirectory(parent());
+            syncParent(parent());
+        }
         if (createDirectory) {
             files.createDirectory(path);
-            syncParent();
+            syncParent(path);
         }
         List<String> names = files.list(path);
         if (names.contains(MARKER)) {
@@ -239,9 +271,13 @@ final class EpochDirectory {
         files.sync(path);
     }
 
+    private Path parent() {
+        return Objects.requireNonNull(path.getParent());
+    }
+
     /** A new directory, with all that it will hold, is durable only once its parent is. */
-    private void syncParent() throws IOException {
-        Path parent = path.getParent();
+    private void syncParent(Path directory) throws IOException {
+        Path parent = directory.getParent();
         if (parent == null) {
             return;
         }
@@ -251,7 +287,7 @@ final class EpochDirectory {
             LOG.warn(
                     "{} may not be read, so it is not known whether {} would outlive a power failure now",
                     parent,
-                    path,
+                    directory,
                     e);
         }
     }

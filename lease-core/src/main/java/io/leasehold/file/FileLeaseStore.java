@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -101,6 +102,16 @@ public final class FileLeaseStore implements LeaseStore {
             return LeaseSnapshot.empty(null);
         } catch (IOException e) {
             throw failure("could not be read", e);
+        }
+    }
+
+    @Override
+    public OptionalInt highestMember() throws LeaseStoreException {
+        try {
+            Optional<MemberDirectories> members = directory.members();
+            return members.isPresent() ? members.get().highestClaimed() : OptionalInt.empty();
+        } catch (IOException e) {
+            throw failure("and the other members could not be listed", e);
         }
     }
 

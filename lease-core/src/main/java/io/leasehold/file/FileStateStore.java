@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BinaryOperator;
@@ -91,6 +92,14 @@ public final class FileStateStore implements StateStore {
         StateStore.super.check();
     }
 
+    /** A directory beside those of the member leases. Empty if this store may not create directories. */
+    @Override
+    public Optional<StateStore> partition(int number) {
+        return create
+                ? directory.partition(number).map(own -> new FileStateStore(own, true, largestState))
+                : Optional.empty();
+    }
+
     @Override
     public StateHead head() {
         try {
@@ -134,6 +143,10 @@ public final class FileStateStore implements StateStore {
             Map<String, String> entries = own != null && own.seeded() ? entries(own) : inherited(epoch, seen);
             Session session = new Session(leaseId, holder, epoch, entries, identity);
             session.seed();
+            if (directory.isOfPartition()) {
+                // Other states are cleaned up by their first verify, which a partition may never get.
+                cleanUp(epoch);
+            }
             return session;
         } catch (IOException e) {
             throw failure("could not be opened for epoch " + epoch, e);

@@ -4,6 +4,7 @@ import io.leasehold.store.GarbledLeaseContract;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreContract;
 import io.leasehold.store.LeaseStoreRaceContract;
+import io.leasehold.store.MemberLeasesContract;
 import io.leasehold.store.WriteOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,6 +55,20 @@ class FileLeaseStoreTest {
         @Override
         protected void garble(long epoch, String contents) throws Exception {
             Files.writeString(directory.resolve("term-" + epoch + ".json"), contents);
+        }
+    }
+
+    @Nested
+    class Members extends MemberLeasesContract {
+        @Override
+        protected LeaseStore member(String suffix) {
+            return FileStores.lease(
+                    directory.resolve("orders-" + suffix), "orders-" + suffix, FileStores.Options.DEFAULTS);
+        }
+
+        @Override
+        protected void delete(String suffix) throws Exception {
+            new TestDirectory(directory.resolve("orders-" + suffix)).deleteAll();
         }
     }
 }

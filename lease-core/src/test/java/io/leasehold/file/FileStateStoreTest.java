@@ -1,11 +1,16 @@
 package io.leasehold.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.state.PartitionStateContract;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreContract;
 import io.leasehold.state.StateStoreRaceContract;
+import io.leasehold.store.LeaseConfigurationException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +46,62 @@ class FileStateStoreTest {
         @Override
         protected StateStore newHandle() {
             return open();
+        }
+    }
+
+    @Nested
+    class Partitions extends PartitionStateContract {
+        private StateStore firstMember(FileStores.Options options) throws Exception {
+            Path state = Files.createDirectories(parent.resolve("orders-0/state"));
+            return FileStores.state(state, "orders-0", options);
+        }
+
+        @Override
+        protected StateStore firstMember() throws Exception {
+            return firstMember(FileStores.Options.DEFAULTS);
+        }
+
+        @Override
+        protected void deleteFirstMember() throws Exception {
+            new TestDirectory(parent.resolve("orders-0")).deleteAll();
+        }
+
+        @Test
+        void thereAreNoneWithoutAMembersDirectoryOrIfNothingMayBeCreated() throws Exception {
+            assertThat(open().partition(0)).isEmpty();
+            assertThat(firstMember(new FileStores.Options(false, false)).partition(0))
+                    .isEmpty();
+        }
+
+        @Test
+        void theirDirectoriesAreCreatedOnFirstUseAndSharedWithTheGroup() throws Exception {
+            StateStore partition = firstMember(new FileStores.Options(true, true))
+                    .partition(17)
+                    .orElseThrow();
+            Path partitions = parent.resolve("orders#partitions");
+            assertThat(partitions).doesNotExist();
+
+            partition.open(1, "a", "orders");
+
+            assertThat(Files.getPosixFilePermissions(partitions)).contains(PosixFilePermission.GROUP_WRITE);
+            assertThat(Files.getPosixFilePermissions(partitions.resolve("17/term-1.json")))
+                    .contains(PosixFilePermission.GROUP_WRITE);
+        }
+
+        @Test
+        void theCheckFailsIfTheirDirectoryCannotBeCreated() throws Exception {
+            Files.writeString(parent.resolve("orders#partitions"), "in the way");
+            assertThatThrownBy(firstMember().partition(0).orElseThrow()::check)
+                    .isInstanceOf(LeaseConfigurationException.class);
+        }
+
+        @Test
+        void anOpenDeletesOldSegments() throws Exception {
+            for (long epoch = 10; epoch <= 50; epoch += 10) {
+                firstMember().partition(0).orElseThrow().open(epoch, "a", "orders");
+            }
+            assertThat(new TestDirectory(parent.resolve("orders#partitions/0")).names())
+                    .containsExactly("marker.json", "term-30.json", "term-40.json", "term-50.json");
         }
     }
 }

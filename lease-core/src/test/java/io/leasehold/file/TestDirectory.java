@@ -4,6 +4,7 @@ import io.leasehold.file.EpochDirectory.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -62,6 +63,15 @@ final class TestDirectory {
 
     void delete(String name) throws IOException {
         Files.delete(path.resolve(name));
+    }
+
+    /** Deletes the directory with all that it holds. */
+    void deleteAll() throws IOException {
+        try (Stream<Path> entries = Files.walk(path)) {
+            for (Path entry : entries.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(entry);
+            }
+        }
     }
 
     /** The names in the directory, sorted. */
