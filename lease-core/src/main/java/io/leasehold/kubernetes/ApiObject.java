@@ -1,6 +1,7 @@
 package io.leasehold.kubernetes;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.KubernetesResourceList;
 import io.fabric8.kubernetes.api.model.StatusDetails;
 import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectAccessReview;
 import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectAccessReviewBuilder;
@@ -13,6 +14,7 @@ import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.UnsuitableStoreException;
 import java.net.HttpURLConnection;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -35,7 +37,7 @@ final class ApiObject<T extends HasMetadata> {
     private static final Pattern ADMISSION = Pattern.compile("exceeded quota|denied (the )?request");
 
     private final KubernetesStores api;
-    private final NonNamespaceOperation<T, ?, Resource<T>> objects;
+    private final NonNamespaceOperation<T, ? extends KubernetesResourceList<T>, Resource<T>> objects;
     private final String group;
     private final String plural;
     private final String name;
@@ -48,7 +50,7 @@ final class ApiObject<T extends HasMetadata> {
      */
     ApiObject(
             KubernetesStores api,
-            NonNamespaceOperation<T, ?, Resource<T>> objects,
+            NonNamespaceOperation<T, ? extends KubernetesResourceList<T>, Resource<T>> objects,
             String group,
             String plural,
             String name) {
@@ -63,6 +65,15 @@ final class ApiObject<T extends HasMetadata> {
     @Nullable
     T get() throws LeaseStoreException {
         return ask("get", Set.of(), () -> objects.withName(name).get());
+    }
+
+    /** All objects of this kind in the namespace; null if the account may not list them. */
+    @Nullable
+    List<T> listNamespace() throws LeaseStoreException {
+        return ask(
+                "list the neighbors of",
+                Set.of(HttpURLConnection.HTTP_FORBIDDEN),
+                () -> objects.list().getItems());
     }
 
     /** The object as it was created; null where there is one already. */

@@ -2,14 +2,21 @@ package io.leasehold.kubernetes;
 
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
+import io.fabric8.kubernetes.api.model.coordination.v1.LeaseList;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.leasehold.internal.MemberNames;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.io.Closeable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +36,7 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     private final KubernetesStores api;
     private final String name;
     private final String location;
-    private final NonNamespaceOperation<Lease, ?, Resource<Lease>> leases;
+    private final NonNamespaceOperation<Lease, LeaseList, Resource<Lease>> leases;
     private final ApiObject<Lease> object;
     private volatile @Nullable Look last;
 
@@ -61,6 +68,51 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     @Override
     public LeaseSnapshot read() throws LeaseStoreException {
         return look().snapshot();
+    }
+
+    /**
+     * Sends no request for a lease that is being watched, and lists the others if that is allowed and cheaper. The answer of a
+     * watch may be stale. That is safe, because each write names a version that it got from the server.
+     */
+    @Override
+    public List<LeaseSnapshot> readAll(List<LeaseStore> stores) throws LeaseStoreException {
+        Map<String, LeaseWatch> watches = api.currentWatches();
+        int unwatched = (int) stores.stream()
+                .filter(store -> store instanceof KubernetesLeaseStore sibling
+                        && sibling.api == api
+                        && !watches.containsKey(sibling.location))
+                .count();
+        Map<String, Lease> listed =
+                api.listing().isCheaperThan(unwatched) ? api.listing().list(object) : null;
+        List<LeaseSnapshot> found = new ArrayList<>();
+        for (LeaseStore store : stores) {
+            found.add(
+                    store instanceof KubernetesLeaseStore sibling && sibling.api == api
+                            ? sibling.read(watches.get(sibling.location), listed)
+                            : store.read());
+        }
+        return found;
+    }
+
+    private LeaseSnapshot read(@Nullable LeaseWatch watch, @Nullable Map<String, Lease> listed)
+            throws LeaseStoreException {
+        if (listed != null) {
+            return snapshot(listed.get(name));
+        }
+        return watch != null ? snapshot(watch.cached()) : read();
+    }
+
+    private LeaseSnapshot snapshot(@Nullable Lease lease) {
+        return lease == null ? LeaseSnapshot.empty(location) : lookAt(lease).snapshot();
+    }
+
+    /** Empty unless the Role allows a list of all Leases in the namespace. */
+    @Override
+    public OptionalInt highestMember() throws LeaseStoreException {
+        Map<String, Lease> listed = MemberNames.isFirst(name) ? api.listing().list(object) : null;
+        return listed == null
+                ? OptionalInt.empty()
+                : OptionalInt.of(MemberNames.highest(name, listed.keySet().stream()));
     }
 
     @Override

@@ -14,9 +14,11 @@ import java.io.Closeable;
 import java.net.HttpURLConnection;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +89,7 @@ public final class KubernetesStores implements Closeable {
     private final Duration limit;
     private final RetryAfter retryAfter;
     private final Set<LeaseWatch> watches = ConcurrentHashMap.newKeySet();
+    private final LeaseListing listing = new LeaseListing();
 
     private KubernetesStores(KubernetesClient client, String namespace, Duration limit, RetryAfter retryAfter) {
         this.client = client;
@@ -185,6 +188,17 @@ public final class KubernetesStores implements Closeable {
 
     private static boolean isOverloaded(int code) {
         return code == TOO_MANY_REQUESTS || code == HttpURLConnection.HTTP_UNAVAILABLE;
+    }
+
+    LeaseListing listing() {
+        return listing;
+    }
+
+    /** The watches whose caches are up to date, by the location of their leases. */
+    Map<String, LeaseWatch> currentWatches() {
+        return watches.stream()
+                .filter(LeaseWatch::isCurrent)
+                .collect(Collectors.toMap(LeaseWatch::location, watch -> watch, (one, other) -> one));
     }
 
     /** Starts a watch that ends with this client, if not before. */

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import java.io.Closeable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +33,21 @@ final class LeaseWatch implements ResourceEventHandler<Lease>, Closeable {
                     LOG.debug("The watch of {} ended", location, failure);
                     return null;
                 });
+    }
+
+    /** Whether the server is keeping the {@link #cached()} Lease up to date. */
+    boolean isCurrent() {
+        return informer.isRunning() && informer.hasSynced() && informer.isWatching();
+    }
+
+    /** Null if there is no such Lease. */
+    @Nullable
+    Lease cached() {
+        return informer.getStore().list().stream().findAny().orElse(null);
+    }
+
+    String location() {
+        return location;
     }
 
     private boolean tryAgain(Throwable failure) {

@@ -26,6 +26,7 @@ import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
@@ -93,6 +94,23 @@ class RealApiServerTest {
         namespace.revoke(verb);
         assertThatThrownBy(namespace.lease()::check).isInstanceOf(LeaseConfigurationException.class);
         assertChecksFail("a Role with the verb " + verb);
+    }
+
+    @Test
+    void readAllNeedsNoListOfTheNamespaceAndUsesTheWatch() throws Exception {
+        LeaseStore lease = namespace.lease();
+        lease.replace(lease.read(), claim("a", 1));
+        List<LeaseStore> several = List.of(lease, namespace.lease(), namespace.lease());
+        assertThat(lease.readAll(several)).hasSize(3).containsOnly(lease.read());
+        assertThat(namespace.stores().lease("orders-0").highestMember()).isEmpty();
+
+        try (Closeable unused = lease.watch(() -> {})) {
+            await().until(() -> !namespace.stores().currentWatches().isEmpty());
+            lease.replace(lease.read(), claim("b", 2));
+            LeaseSnapshot current = lease.read();
+            namespace.revoke("get");
+            await().untilAsserted(() -> assertThat(lease.readAll(several)).containsOnly(current));
+        }
     }
 
     @Test

@@ -50,6 +50,10 @@ final class TestNamespace implements AutoCloseable {
         return admin;
     }
 
+    KubernetesStores stores() {
+        return stores;
+    }
+
     ConditionalLeaseStore lease() {
         return stores.lease("orders");
     }
