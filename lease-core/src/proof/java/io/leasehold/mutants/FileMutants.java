@@ -68,10 +68,7 @@ final class FileMutants {
                 Mutant.simulated(
                         "OLD_SEGMENTS_ARE_DELETED_BEFORE_THE_OPEN_HAS_LISTED",
                         Rule.COMMITS_ARE_KEPT,
-                        Mutant.edit(
-                                "file/FileStateStore.java",
-                                "session.seed(); return",
-                                "cleanUp(epoch); session.seed(); return"),
+                        Mutant.edit("file/FileStateStore.java", "session.seed();", "cleanUp(epoch); session.seed();"),
                         Mutant.edit("file/FileStateStore.java", "KEPT_SEGMENTS = 2", "KEPT_SEGMENTS = 0")),
                 Mutant.simulated(
                         "A_GARBLED_LEASE_IS_READ_AS_NONE",
