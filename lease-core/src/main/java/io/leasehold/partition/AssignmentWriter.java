@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Collects changes to the state of one member lease that this instance holds, and writes them in one commit. */
 final class AssignmentWriter {
@@ -105,14 +106,14 @@ final class AssignmentWriter {
     }
 
     /** Writes the assignments that name the receivers of partitions whose work has stopped. */
-    static void transfer(Term term, List<OwnedPartition> partitions) {
+    static void transfer(Term term, List<OwnedPartition> partitions, @Nullable Offer offer) {
         Map<String, String> transfers = new HashMap<>();
         for (OwnedPartition partition : partitions) {
             Assignment next = new Assignment(partition.epoch() + 1, partition.receiver(), partition.layout());
             transfers.put(MemberState.assignmentKey(partition.number()), next.toString());
         }
         term.pending().add(transfers);
-        commit(term, Map.of(), Set.of());
+        commit(term, offer == null ? Map.of() : Map.of(MemberState.OFFER, offer.toString()), Set.of());
         term.pending().settle(transfers.keySet());
     }
 

@@ -4,6 +4,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
+import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.state.ConditionalStateStore;
@@ -112,6 +113,13 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
 
     private StateStoreException changing() {
         return new StateStoreException("The state at " + states.location() + " is being opened by another instance");
+    }
+
+    @Override
+    public boolean isClaimable() {
+        LeaseStatus status = lease.status();
+        return status.stateFailure() == null
+                && (heartbeat().vacant() || status.holder().equals(store.claimant()));
     }
 
     @Override

@@ -24,6 +24,9 @@ interface MemberLease {
     /** Reads what the holder, whichever instance that is, has committed. */
     Map<String, String> readState();
 
+    /** Whether this instance can claim the lease at once, or has just done so. Needs no I/O. */
+    boolean isClaimable();
+
     /** Why the election refuses the state, with the remedy; null if it doesn't. */
     @Nullable
     String stateFailure();

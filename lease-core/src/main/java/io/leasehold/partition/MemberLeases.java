@@ -97,6 +97,7 @@ final class MemberLeases {
         if (used == 0) {
             include(store.highestMember());
         }
+        own.forEach(this::include);
         List<MemberLease> leases = new ArrayList<>(spareFails ? used() : all);
         leases.removeIf(lease -> own.contains(lease.number()));
         boolean spareIsRead = !spareFails && all.size() > used;
@@ -165,9 +166,11 @@ final class MemberLeases {
         }
     }
 
-    /** Contends for each lease that is in use. An instance without a lease also contends for a free one. Leaves the rest. */
+    /** Contends for each lease that is in use. An instance without a lease also contends for free ones, until one can be
+     * claimed at once. Leaves the rest. */
     void reconcile(View view, Set<Integer> own) {
-        boolean needsOne = own.isEmpty();
+        boolean needsOne =
+                own.isEmpty() && all.stream().noneMatch(lease -> !view.isFree(lease.number()) && lease.isClaimable());
         for (MemberLease lease : all) {
             int number = lease.number();
             if (!view.isFree(number)) {
@@ -177,8 +180,7 @@ final class MemberLeases {
                 releaseWhenKnown(lease);
             } else if (needsOne) {
                 contend(lease, false);
-                // The claim may have to wait, or be refused. The next free lease is then tried as well.
-                needsOne = lease.stateFailure() != null || !lease.heartbeat().vacant();
+                needsOne = !lease.isClaimable();
             } else {
                 lease.leave();
             }

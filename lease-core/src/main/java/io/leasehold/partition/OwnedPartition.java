@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class OwnedPartition {
     /** When each action that hasn't returned was requested. */
     private final Map<Object, Long> actionsSinceNs = new ConcurrentHashMap<>();
 
+    private final AtomicBoolean joinFailed = new AtomicBoolean();
     private volatile long stageSinceNs;
     private volatile @Nullable Partition partition;
     private volatile @Nullable PartitionRecord record;
@@ -150,6 +152,15 @@ final class OwnedPartition {
         }
         stop();
         setup.requestPoll().run();
+    }
+
+    /** Unlike other commits, one in a transaction doesn't restore a deleted record. */
+    void joinFailed() {
+        joinFailed.set(true);
+    }
+
+    boolean takeJoinFailure() {
+        return joinFailed.getAndSet(false);
     }
 
     int receiver() {

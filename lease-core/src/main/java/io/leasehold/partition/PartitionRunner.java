@@ -59,10 +59,6 @@ final class PartitionRunner {
         return owned.values();
     }
 
-    Set<Integer> numbers() {
-        return owned.keySet();
-    }
-
     @Nullable
     OwnedPartition get(int number) {
         return owned.get(number);

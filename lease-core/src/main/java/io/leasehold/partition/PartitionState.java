@@ -138,6 +138,7 @@ final class PartitionState extends TransactionalState {
             ending = pending.repeat(prefixed(entries), all -> stored.join(transaction, all, prefixed(removals)));
         } catch (RuntimeException | Error e) {
             commits.end();
+            partition.joinFailed();
             throw e;
         }
         return committed -> {

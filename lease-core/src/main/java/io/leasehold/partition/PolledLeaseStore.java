@@ -32,6 +32,7 @@ final class PolledLeaseStore implements LeaseStore {
 
     private final AtomicBoolean notified = new AtomicBoolean();
     private volatile Heartbeat heartbeat = Heartbeat.UNUSED;
+    private volatile @Nullable String claimant;
     private volatile Runnable wakeElection = () -> {};
 
     /** @param onNewHolder called if the lease has changed hands or was released; must not block */
@@ -64,6 +65,12 @@ final class PolledLeaseStore implements LeaseStore {
         return heartbeat;
     }
 
+    /** The holder, as long as it has neither renewed nor released the lease. */
+    @Nullable
+    String claimant() {
+        return claimant;
+    }
+
     @Override
     public LeaseSnapshot read() throws LeaseStoreException {
         LeaseSnapshot found = polled.getAndSet(null);
@@ -85,6 +92,8 @@ final class PolledLeaseStore implements LeaseStore {
     private LeaseSnapshot observe(LeaseSnapshot found) {
         Heartbeat before = heartbeat;
         Heartbeat next = heartbeatOf(found);
+        LeaseRecord record = found.record();
+        claimant = record != null && record.sequence() == 0 ? record.holder() : null;
         heartbeat = next;
         if (!next.continues(before)) {
             onNewHolder.run();

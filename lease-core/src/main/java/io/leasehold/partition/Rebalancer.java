@@ -15,8 +15,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,7 +107,7 @@ final class Rebalancer implements MemberLease.Listener {
         // 2. Begin nothing while another instance has another number of partitions.
         boolean countsAgree = checkCount(poll);
         boolean seesAll = poll.errors.isEmpty();
-        failures.forgetOthersThan(runner.numbers());
+        failures.update(ownedHere(poll));
         Instance self = poll.main == null ? null : self(poll, poll.main);
         Instances instances = new Instances(poll.view(), heartbeats, poll.own(), self);
         boolean usesRecords = supportsRecords(poll.view())
@@ -153,6 +155,15 @@ final class Rebalancer implements MemberLease.Listener {
         }
     }
 
+    /** The partitions that are assigned to this instance, and aren't leaving. */
+    private Set<Integer> ownedHere(Poll poll) {
+        IntUnaryOperator owners = planner.owners(poll.view());
+        return IntStream.range(0, setup.count())
+                .filter(partition -> poll.own().contains(owners.applyAsInt(partition)))
+                .boxed()
+                .collect(Collectors.toSet());
+    }
+
     private boolean checkCount(Poll poll) {
         int other = setup.isHint() ? 0 : poll.view().otherCount(poll.own());
         if (other != 0) {
@@ -175,9 +186,9 @@ final class Rebalancer implements MemberLease.Listener {
         return new Offer(
                 poll.member.id(),
                 term.epoch(),
-                term.equals(poll.main),
+                term.equals(poll.main) && !term.isSurrendering(),
                 supportsRecords(poll.view()),
-                failures.limit(runner.numbers()),
+                failures.limit(),
                 failures.refused());
     }
 
@@ -242,7 +253,8 @@ final class Rebalancer implements MemberLease.Listener {
                 .filter(partition -> partition.term().isHeld())
                 .collect(Collectors.groupingBy(OwnedPartition::term, LinkedHashMap::new, Collectors.toList()));
         stopped.forEach((term, partitions) -> poll.attempt(() -> {
-            AssignmentWriter.transfer(term, partitions);
+            // A term that is ending also withdraws its offer. Otherwise the receivers would send partitions back.
+            AssignmentWriter.transfer(term, partitions, term.isSurrendering() ? offer(poll, term) : null);
             partitions.forEach(runner::remove);
             moved.add(partitions.stream()
                     .filter(partition ->

@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Restores partition records that were deleted while their work runs. Reads one record per renew interval, whatever the number of
- * partitions. If that one is damaged, the others may be too, so all are written again. Used by the polling thread.
+ * partitions, and those that a transaction has failed to write. If one is damaged, the others may be too, so all are written again. Used by the polling thread.
  */
 final class RecordVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
@@ -18,7 +19,7 @@ final class RecordVerifier {
     private final Setup setup;
     private final AtomicBoolean running = new AtomicBoolean();
     private long verifiedAtNs;
-    private int turn;
+    private int next;
 
     RecordVerifier(Setup setup) {
         this.setup = setup;
@@ -34,24 +35,32 @@ final class RecordVerifier {
                 .filter(partition -> partition.isWorkedOn() && partition.record() != null)
                 .toList();
         if (!open.isEmpty()) {
-            turn = (turn + 1) % open.size();
-            OwnedPartition sample = open.get(turn);
-            setup.workers().execute(() -> verify(sample, open));
+            next = (next + 1) % open.size();
+            List<OwnedPartition> samples = Stream.concat(
+                            Stream.of(open.get(next)), open.stream().filter(OwnedPartition::takeJoinFailure))
+                    .distinct()
+                    .toList();
+            setup.workers().execute(() -> verify(samples, open));
         }
     }
 
-    private void verify(OwnedPartition sample, List<OwnedPartition> open) {
+    private void verify(List<OwnedPartition> samples, List<OwnedPartition> open) {
         running.set(true);
         try {
-            PartitionRecord record = sample.record();
-            if (record != null && !record.isIntact() && sample.isWorkedOn()) {
+            if (samples.stream().anyMatch(RecordVerifier::isDamaged)) {
                 open.forEach(RecordVerifier::rewrite);
             }
         } catch (RuntimeException e) {
-            LOG.debug("{}: the record can't be verified", sample, e);
+            LOG.debug("{}: the partition records can't be verified", setup.name(), e);
         } finally {
             running.set(false);
         }
+    }
+
+    /** A partition that has just moved has another epoch in its record, too. */
+    private static boolean isDamaged(OwnedPartition partition) {
+        PartitionRecord record = partition.record();
+        return record != null && !record.isIntact() && partition.isWorkedOn();
     }
 
     /** A write restores a deleted record. It stops the work if the record has another epoch, or was changed by hand. */

@@ -33,6 +33,7 @@ final class StartFailures {
     private final Setup setup;
     private final long longestBackOffNs;
     private final Map<Integer, Failure> failures = new TreeMap<>();
+    private Set<Integer> owned = Set.of();
     private @Nullable Long warnedAtNs;
     private long refusedAtNs;
     private boolean recovered;
@@ -77,8 +78,9 @@ final class StartFailures {
                         >= Math.min(longestBackOffNs, setup.pollNs() << Math.min(last.attempts - 1, 6));
     }
 
-    /** Forgets the failures of partitions that have left, once they say nothing about this instance any more. */
-    synchronized void forgetOthersThan(Set<Integer> owned) {
+    /** Takes note of the own partitions. Forgets the failures of others, once they say nothing about this instance any more. */
+    synchronized void update(Set<Integer> ownedNow) {
+        owned = ownedNow;
         long nowNs = setup.nowNs();
         failures.entrySet()
                 .removeIf(entry -> !owned.contains(entry.getKey())
@@ -94,8 +96,8 @@ final class StartFailures {
                 .collect(Collectors.toSet());
     }
 
-    /** How many partitions this instance accepts in all, given those that it owns. */
-    synchronized int limit(Set<Integer> owned) {
+    /** How many partitions this instance accepts in all. */
+    synchronized int limit() {
         Set<Integer> refused = refused();
         if (refused.isEmpty()) {
             return setup.count();

@@ -35,6 +35,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     boolean goesLast;
     boolean isPaused;
     boolean frozen;
+    boolean isIdle;
     IntPredicate cannotBegin = partition -> false;
     IntPredicate cannotEnd = partition -> false;
     IntPredicate cannotRead = member -> false;
@@ -92,7 +93,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
         }
         runTasks();
         mostHeld = Math.max(mostHeld, held().size());
-        if (!works) {
+        if (!works && !isIdle) {
             works = true;
             for (Partition partition : rebalancer.held()) {
                 world.referee.work(partition);
@@ -150,7 +151,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     }
 
     void acquire(SimulatedRow row) {
-        long epoch = row.lease.epoch() + 1;
+        long epoch = Math.max(row.lease.epoch(), row.now == null ? 0 : row.now.epoch()) + 1;
         row.lease = new Heartbeat(epoch, 0, false, row.lease.state());
         try {
             row.holder = new SimulatedTerm(this, row, row.store(() -> {}).open(epoch, "holder" + epoch, "lease"));
@@ -309,6 +310,11 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
             // An old answer comes only from a state that is being written, which its next renewal shows.
             StateRecord found = kind == 1 && row.holder != null ? row.before : row.now;
             return parsed(found == null ? Map.of() : found.entries());
+        }
+
+        @Override
+        public boolean isClaimable() {
+            return heartbeat.vacant();
         }
 
         @Override

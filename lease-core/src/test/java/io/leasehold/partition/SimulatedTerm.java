@@ -4,6 +4,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import io.leasehold.state.Transactions.TermState;
 import java.sql.Connection;
@@ -94,7 +95,7 @@ final class SimulatedTerm implements MemberLease.Term {
 
         @Override
         public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
-            throw new UnsupportedOperationException();
+            throw new StateStoreException("the simulation has no database");
         }
 
         @Override

@@ -1,0 +1,118 @@
+package io.leasehold.mutants;
+
+import static io.leasehold.mutants.PartitionMutant.changed;
+
+import java.util.List;
+
+/** The rules that give each partition a worker soon, with few moves and few requests. */
+final class PartitionProgressMutants {
+    private PartitionProgressMutants() {}
+
+    static List<PartitionMutant> progress() {
+        return List.of(
+                changed(
+                        "NOBODY_STANDS_BY_FOR_A_STATE_THAT_CANNOT_BE_READ",
+                        "MemberLeases.java",
+                        "|| unreadable.contains(lease.number())",
+                        ""),
+                changed(
+                        "NOBODY_STANDS_BY_AFTER_A_FAILURE",
+                        "MemberLeases.java",
+                        "!view.isFree(lease.number()) || unreadable",
+                        "unreadable"),
+                changed("ANOTHER_COUNT_GIVES_NO_HEAD_START", "Rebalancer.java", "!countsAgree);", "false);"),
+                changed("AN_EXTRA_LEASE_IS_KEPT", "TransferPlanner.java", "partition.transferTo(self.lease());", ""),
+                changed(
+                        "A_FREE_LEASE_IS_RELEASED_AT_ONCE",
+                        "MemberLeases.java",
+                        "POLLS_BEFORE_RELEASE = 3",
+                        "POLLS_BEFORE_RELEASE = 0"),
+                changed(
+                        "A_LEASE_IS_FREED_WITHOUT_SEEING_ALL",
+                        "Rebalancer.java",
+                        "!seesAll || term.equals(poll.main)",
+                        "term.equals(poll.main)"),
+                changed(
+                        "A_NEW_INSTANCE_GETS_PARTITIONS_AT_ONCE",
+                        "Heartbeats.java",
+                        "&& known.renewed && known.heartbeat.renewals() >= RENEWALS_BEFORE_TRANSFER",
+                        ""),
+                changed(
+                        "A_SILENT_INSTANCE_GETS_PARTITIONS",
+                        "Heartbeats.java",
+                        "&& nowNs - of(member).changedNs < silentAfterNs",
+                        ""),
+                changed(
+                        "NEWCOMERS_ARE_NOT_AWAITED",
+                        "TransferPlanner.java",
+                        "INTERVALS_FOR_NEWCOMERS = 2",
+                        "INTERVALS_FOR_NEWCOMERS = 0"),
+                changed(
+                        "NEWCOMERS_ARE_AWAITED_FOR_EVER",
+                        "TransferPlanner.java",
+                        "INTERVALS_FOR_NEWCOMERS = 2",
+                        "INTERVALS_FOR_NEWCOMERS = 1000"),
+                changed(
+                        "A_TRANSFER_IS_NOT_ANNOUNCED",
+                        "TransferPlanner.java",
+                        "announced.contains(receiver) && nowNs - sinceNs >= setup.pollNs() &&",
+                        ""),
+                changed(
+                        "ALL_TRANSFERS_STOP_AT_ONCE",
+                        "TransferPlanner.java",
+                        "STOPS_AT_ONCE = 50",
+                        "STOPS_AT_ONCE = 10_000"),
+                changed(
+                        "ORPHANS_BEGIN_BEFORE_THEY_MOVE",
+                        "TransferPlanner.java",
+                        "rank == Rank.REFUSED || rank == Rank.NOT_BEGUN",
+                        "rank == Rank.REFUSED"),
+                changed(
+                        "A_NEW_VERSION_OF_A_STATE_IS_NOT_READ",
+                        "MemberReader.java",
+                        "|| !now.state().equals(before.state())",
+                        ""),
+                changed(
+                        "ALL_STATES_ARE_READ_AT_REST",
+                        "MemberReader.java",
+                        "due && (isBusy(nowNs) || !isCurrent)",
+                        "due"),
+                changed(
+                        "A_RECEIVER_POLLS_NO_FASTER",
+                        "MemberReader.java",
+                        "Math.min(delayNs, FAST_POLL_NS)",
+                        "delayNs"),
+                changed(
+                        "A_FAILED_START_HAS_NO_BACK_OFF",
+                        "PartitionRunner.java",
+                        "failures.mayRetry(partition.number())",
+                        "true"),
+                changed(
+                        "A_FAILING_INSTANCE_ACCEPTS_MORE",
+                        "StartFailures.java",
+                        "if (refused.isEmpty()) {",
+                        "if (true) {"),
+                changed("A_FAILING_INSTANCE_GETS_NO_TRIAL", "StartFailures.java", "accepted + 1", "accepted"),
+                changed(
+                        "A_REFUSED_PARTITION_COMES_BACK",
+                        "TransferPlanner.java",
+                        "&& !other.refuses(partition.number())",
+                        ""),
+                changed(
+                        "A_HEALTHY_PARTITION_LEAVES_FOR_A_REFUSED_ONE",
+                        "TransferPlanner.java",
+                        "isRefused || healthy > 0",
+                        "true"),
+                changed("A_POLL_ANSWERS_EVERY_READ", "PolledLeaseStore.java", "polled.getAndSet(null)", "polled.get()"),
+                changed(
+                        "A_POLL_ANSWERS_FOR_FILES",
+                        "PolledLeaseStore.java",
+                        "store instanceof ConditionalLeaseStore",
+                        "true"),
+                changed(
+                        "AN_OUTDATED_CACHE_IS_BELIEVED",
+                        "PolledLeaseStore.java",
+                        "outdated ? store.read() : found",
+                        "found"));
+    }
+}
