@@ -33,8 +33,11 @@ final class AssignmentWriter {
     void take(int partition, Assignment next) {
         Map<String, String> checkpoints =
                 next.layout() == Layout.RECORD ? Map.of() : view.checkpoints(view.writerOf(partition), partition);
-        removeCheckpoints(partition);
-        entries.putAll(checkpoints);
+        // Writing the own checkpoints again would mix them with a commit whose outcome is unknown.
+        if (view.writerOf(partition) != term.member()) {
+            removeCheckpoints(partition);
+            entries.putAll(checkpoints);
+        }
         entries.put(MemberState.assignmentKey(partition), next.toString());
         taken.add(new OwnedPartition(setup, partition, next, term, checkpoints));
     }

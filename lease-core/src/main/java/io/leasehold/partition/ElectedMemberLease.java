@@ -4,7 +4,6 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
-import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.state.ConditionalStateStore;
@@ -117,9 +116,7 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
 
     @Override
     public boolean isClaimable() {
-        LeaseStatus status = lease.status();
-        return status.stateFailure() == null
-                && (heartbeat().vacant() || status.holder().equals(store.claimant()));
+        return heartbeat().vacant() || lease.status().holder().equals(store.claimant());
     }
 
     @Override

@@ -24,7 +24,7 @@ interface MemberLease {
     /** Reads what the holder, whichever instance that is, has committed. */
     Map<String, String> readState();
 
-    /** Whether this instance can claim the lease at once, or has just done so. Needs no I/O. */
+    /** Whether the lease is vacant, or this instance has just claimed it. Needs no I/O. */
     boolean isClaimable();
 
     /** Why the election refuses the state, with the remedy; null if it doesn't. */

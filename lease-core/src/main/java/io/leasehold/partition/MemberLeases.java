@@ -31,6 +31,7 @@ final class MemberLeases {
     private final MemberLease.Listener listener;
     private final List<MemberLease> all = new CopyOnWriteArrayList<>();
     private final Map<Integer, Long> freeSinceNs = new HashMap<>();
+    private final Map<Integer, Long> triedSinceNs = new HashMap<>();
     private @Nullable Term main;
     private int used;
     private boolean spareFails;
@@ -169,8 +170,11 @@ final class MemberLeases {
     /** Contends for each lease that is in use. An instance without a lease also contends for free ones, until one can be
      * claimed at once. Leaves the rest. */
     void reconcile(View view, Set<Integer> own) {
+        if (!own.isEmpty()) {
+            triedSinceNs.clear();
+        }
         boolean needsOne =
-                own.isEmpty() && all.stream().noneMatch(lease -> !view.isFree(lease.number()) && lease.isClaimable());
+                own.isEmpty() && all.stream().noneMatch(lease -> !view.isFree(lease.number()) && isPromising(lease));
         for (MemberLease lease : all) {
             int number = lease.number();
             if (!view.isFree(number)) {
@@ -180,11 +184,18 @@ final class MemberLeases {
                 releaseWhenKnown(lease);
             } else if (needsOne) {
                 contend(lease, false);
-                needsOne = !lease.isClaimable();
+                needsOne = !isPromising(lease);
             } else {
                 lease.leave();
             }
         }
+    }
+
+    /** The election may wait or refuse, for example after a deletion. So a vacant lease gets only one renew interval. */
+    private boolean isPromising(MemberLease lease) {
+        long nowNs = setup.nowNs();
+        return lease.isClaimable()
+                && nowNs - triedSinceNs.computeIfAbsent(lease.number(), unused -> nowNs) < setup.intervalNs();
     }
 
     private void releaseWhenKnown(MemberLease lease) {

@@ -42,8 +42,11 @@ final class MemberReader {
             SortedMap<Integer, RuntimeException> failures,
             boolean isCurrent) {}
 
-    /** @param before the lease as it was known before the read; null if the state has to be read again */
-    private record Known(MemberState state, @Nullable Heartbeat before) {}
+    /**
+     * @param before the lease as it was known before the read; null if the state has to be read again
+     * @param isWhole false if assignments that no longer count may be missing
+     */
+    private record Known(MemberState state, @Nullable Heartbeat before, boolean isWhole) {}
 
     private final Setup setup;
     private final MemberLeases leases;
@@ -70,6 +73,7 @@ final class MemberReader {
         boolean termsChanged = last == null || !terms.equals(lastTerms);
         if (termsChanged) {
             isCurrent = false;
+            known.replaceAll((member, old) -> new Known(old.state, null, false));
             stayBusy();
         }
         boolean due = termsChanged || untilDueNs(nowNs) <= 0;
@@ -99,25 +103,35 @@ final class MemberReader {
             if (heartbeats.observe(member, heartbeat, setup.nowNs())) {
                 stayBusy();
             }
-            Known before = known.getOrDefault(member, new Known(MemberState.EMPTY, null));
+            Known before = known.getOrDefault(member, new Known(MemberState.EMPTY, null, true));
             Term term = terms.get(member);
             try {
                 if (term != null) {
-                    known.put(member, new Known(parse(term.state().acknowledged(), before), null));
+                    known.put(member, new Known(parse(term.state().acknowledged(), before), null, true));
                 } else if (mayHaveChanged(before, heartbeat)
                         || senders.contains(member)
                         || (readsAll && !heartbeat.vacant())) {
-                    known.put(member, new Known(parse(lease.readState(), before), heartbeat));
+                    known.put(member, new Known(MemberState.parse(lease.readState()), heartbeat, true));
                 }
             } catch (RuntimeException e) {
-                known.put(member, new Known(before.state, null));
+                known.put(member, new Known(before.state, null, false));
                 failures.put(member, e);
                 // Only the acknowledged state says which assignments a term has already written.
                 terms.remove(member);
             }
             states.add(known.getOrDefault(member, before).state);
         }
-        return new View(states, setup.count());
+        View view = new View(states, setup.count());
+        known.replaceAll(
+                (member, read) -> read.isWhole && !terms.containsKey(member) ? trim(read, member, view) : read);
+        return view;
+    }
+
+    /** Each state can have an old assignment for every partition. Only its own holder needs those. */
+    private static Known trim(Known read, int member, View view) {
+        MemberState current =
+                read.state.only(partition -> partition >= view.count() || view.writerOf(partition) == member);
+        return new Known(current, read.before, false);
     }
 
     private static boolean mayHaveChanged(Known known, Heartbeat now) {
@@ -126,7 +140,7 @@ final class MemberReader {
     }
 
     private static MemberState parse(Map<String, String> entries, Known before) {
-        return entries.equals(before.state.entries()) ? before.state : MemberState.parse(entries);
+        return before.isWhole && entries.equals(before.state.entries()) ? before.state : MemberState.parse(entries);
     }
 
     private void adjustSpeed(View view, Set<Integer> own, boolean failed) {

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -135,6 +136,20 @@ record MemberState(
     /** What the keys of a partition's checkpoints begin with, here and in its record. */
     static String prefix(int partition) {
         return CHECKPOINT + partition + ".";
+    }
+
+    /** This state with only some partitions' assignments and checkpoints, and no other entries. */
+    MemberState only(IntPredicate partitions) {
+        Map<Integer, Assignment> kept = new HashMap<>();
+        Map<String, String> keptEntries = new HashMap<>();
+        Map<String, Map<String, String>> checkpoints = checkpoints();
+        assignments.forEach((partition, assignment) -> {
+            if (partitions.test(partition)) {
+                kept.put(partition, assignment);
+                keptEntries.putAll(checkpoints.getOrDefault(prefix(partition), Map.of()));
+            }
+        });
+        return new MemberState(member, count, offer, kept, receivers, keptEntries);
     }
 
     /** The checkpoints with their full keys, by {@link #prefix}. */

@@ -119,7 +119,7 @@ final class Rebalancer implements MemberLease.Listener {
             if (countsAgree) {
                 take(poll, term, writer, usesRecords);
             }
-            describe(poll, term, writer, seesAll, cleansUp);
+            describe(poll, term, writer, cleansUp);
             poll.attempt(() -> writer.commit().forEach(runner::add));
         }
         // 4. Choose the partitions that leave, before their work begins here.
@@ -210,9 +210,8 @@ final class Rebalancer implements MemberLease.Listener {
         }
     }
 
-    /** While a state can't be read, no lease is marked as free. */
-    private void describe(Poll poll, Term term, AssignmentWriter writer, boolean seesAll, boolean cleansUp) {
-        if (!seesAll || term.equals(poll.main) || poll.view().isNeeded(term.member())) {
+    private void describe(Poll poll, Term term, AssignmentWriter writer, boolean cleansUp) {
+        if (term.equals(poll.main) || poll.view().isNeeded(term.member())) {
             writer.describe(poll.member, offer(poll, term));
         } else {
             writer.free();

@@ -2,6 +2,8 @@ package io.leasehold.partition;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.state.StateStoreException;
+import java.nio.charset.CharsetEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +25,12 @@ final class Replacements {
     }
 
     Request submit(int partition, Map<String, String> entries) {
+        // Checked before the work stops.
+        CharsetEncoder utf8 = StandardCharsets.UTF_8.newEncoder();
+        if (!entries.entrySet().stream()
+                .allMatch(entry -> utf8.canEncode(entry.getKey()) && utf8.canEncode(entry.getValue()))) {
+            throw new IllegalArgumentException("A key or value holds an unpaired surrogate and has no UTF-8 form");
+        }
         Request request = new Request(Map.copyOf(entries), new CompletableFuture<>());
         if (waiting.putIfAbsent(partition, request) != null) {
             throw refused(partition, "another replacement is waiting. Try again when it has finished");

@@ -28,10 +28,11 @@ final class PartitionProgressMutants {
                         "POLLS_BEFORE_RELEASE = 3",
                         "POLLS_BEFORE_RELEASE = 0"),
                 changed(
-                        "A_LEASE_IS_FREED_WITHOUT_SEEING_ALL",
-                        "Rebalancer.java",
-                        "!seesAll || term.equals(poll.main)",
-                        "term.equals(poll.main)"),
+                        "A_VACANT_LEASE_IS_AWAITED_FOR_EVER",
+                        "MemberLeases.java",
+                        "unused -> nowNs) < setup.intervalNs()",
+                        "unused -> nowNs) >= 0"),
+                changed("OLD_ASSIGNMENTS_STAY_IN_MEMORY", "MemberReader.java", "trim(read, member, view) :", "read :"),
                 changed(
                         "A_NEW_INSTANCE_GETS_PARTITIONS_AT_ONCE",
                         "Heartbeats.java",

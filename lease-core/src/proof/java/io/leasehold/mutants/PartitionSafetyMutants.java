@@ -32,6 +32,11 @@ final class PartitionSafetyMutants {
                         "removeCheckpoints(partition); entries.putAll",
                         "entries.putAll"),
                 changed(
+                        "OWN_CHECKPOINTS_ARE_WRITTEN_AGAIN",
+                        "AssignmentWriter.java",
+                        "if (view.writerOf(partition) != term.member()) {",
+                        "if (true) {"),
+                changed(
                         "THE_WORK_BEGINS_BEFORE_THE_ASSIGNMENT_IS_WRITTEN",
                         "AssignmentWriter.java",
                         "commit(term, entries, removals); } return taken;",

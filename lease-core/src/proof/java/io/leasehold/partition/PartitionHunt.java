@@ -23,13 +23,15 @@ public final class PartitionHunt implements Hunt {
 
     public PartitionHunt() {
         for (Class<?> type : List.of(
-                LostDataTest.class,
-                LayoutSwitchTest.class,
-                FailingWorkTest.class,
-                RebalancerTest.class,
                 PolledLeaseStoreTest.class,
                 ConfiguredMemberStoreTest.class,
-                ElectedMemberLeaseTest.class)) {
+                ElectedMemberLeaseTest.class,
+                LostDataTest.class,
+                LayoutSwitchTest.class,
+                PartitionCountTest.class,
+                TransferTest.class,
+                FailingWorkTest.class,
+                RebalancerTest.class)) {
             addTests(type);
         }
         addSeeds(6, 0, 20);
@@ -46,7 +48,7 @@ public final class PartitionHunt implements Hunt {
 
         for (int i = 0; i < 300; i++) {
             int seed = i;
-            trials.put("RebalancerTest, seed " + seed, () -> RebalancerTest.runLongHistory(seed));
+            trials.put("long history, seed " + seed, () -> RandomHistoriesTest.runLongHistory(seed));
         }
         addSeeds(25, 0, 3_000);
     }

@@ -129,6 +129,7 @@ class CheckpointsTest {
                 .hasMessage("feeds has no partition 8. Choose a number from 0 to 7.");
         assertThatThrownBy(() -> partitions.replaceCheckpoints(0, Map.of("key", "\ud800")))
                 .isInstanceOf(IllegalArgumentException.class);
+        assertThat(partitions.held()).extracting(Partition::epoch).containsOnly(1L);
         partitions.close();
         assertThatThrownBy(() -> partitions.replaceCheckpoints(0, Map.of())).hasMessageContaining("aren't started");
     }

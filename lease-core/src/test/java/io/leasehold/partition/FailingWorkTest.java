@@ -97,6 +97,18 @@ class FailingWorkTest {
     }
 
     @Test
+    void anInstanceOnTrialGetsNoPartitionThatItHasRefused() {
+        World world = world(2, 1);
+        SimulatedInstance second = world.join(1);
+        second.cannotBegin = partition -> partition == 1;
+
+        world.rounds(LONGEST_BACK_OFF + ENOUGH);
+
+        assertThat(second.held()).containsExactly(0);
+        assertThat(second.attempts).isEqualTo(3 + 1);
+    }
+
+    @Test
     void aPartitionThatCannotEndStaysAndTheOthersMove() {
         World world = world(8, 1);
         SimulatedInstance first = world.instances.get(0);
@@ -121,11 +133,16 @@ class FailingWorkTest {
         SimulatedInstance first = world.instances.get(0);
         int unreadable = world.instances.get(1).terms.get(0).member();
         first.cannotRead = member -> member == unreadable;
+        world.instances.get(1).frozen = true;
 
         world.instances.get(2).close();
-        world.instances.get(1).frozen = true;
         world.rounds(ENOUGH);
 
         assertThat(first.held()).hasSize(6);
+        SimulatedInstance late = world.join(1);
+        late.cannotRead = first.cannotRead;
+        first.close();
+        world.rounds(ENOUGH);
+        assertThat(late.held()).hasSize(6);
     }
 }

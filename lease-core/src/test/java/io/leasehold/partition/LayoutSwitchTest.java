@@ -65,6 +65,32 @@ class LayoutSwitchTest {
     }
 
     @Test
+    void anInstanceWhoseStoreHasNoRecordsGetsNothingAfterTheSwitch() {
+        upgrade();
+
+        SimulatedInstance other = world.join(1);
+        other.lacksRecords = true;
+        world.rounds(ENOUGH);
+
+        assertThat(other.terms).hasSize(1);
+        assertThat(world.shares()).containsExactly(0, 8);
+    }
+
+    @Test
+    void workThatRunsOnOtherInstancesMovesToRecordsToo() {
+        startOldAndNew();
+        world.join(1);
+        world.rounds(ENOUGH);
+
+        world.stopOldInstances();
+        world.rounds(ENOUGH);
+
+        assertThat(world.instances.stream().flatMap(instance -> instance.rebalancer.held().stream()))
+                .hasSize(8)
+                .allMatch(partition -> partition.owned().record() != null);
+    }
+
+    @Test
     void aLeaseThatALateOldInstanceHasTakenIsReportedAndGetsNothing() {
         upgrade();
         SimulatedInstance first = world.instances.get(0);

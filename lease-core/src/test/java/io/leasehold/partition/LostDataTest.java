@@ -116,6 +116,31 @@ class LostDataTest {
     }
 
     @Test
+    void theOwnerOfAPartitionIsTakenOverThoughItsLeaseWasDeleted() {
+        World world = world(3, 1);
+        stopAll(world);
+        world.member(0).edit(Map.of(MemberState.assignmentKey(2), "9 5 record"));
+
+        world.join(1);
+        world.rounds(ENOUGH);
+
+        assertThat(world.shares()).containsExactly(3);
+    }
+
+    @Test
+    void aTermWhoseStateIsDamagedTakesNothing() {
+        World world = world(2, 1, Mode.SHARED);
+        SimulatedInstance instance = world.instances.get(0);
+        instance.rebalancer.held().forEach(partition -> partition.owned().stop());
+
+        instance.terms.get(0).state().commitAlone(Map.of(MemberState.assignmentKey(5), "-"), Set.of());
+        world.rounds(ENOUGH);
+
+        assertThat(instance.held()).isEmpty();
+        assertThatThrownBy(instance.rebalancer::poll).hasMessageContaining("can't be understood");
+    }
+
+    @Test
     void anInstanceRemembersAnAssignmentThatWasDeleted() {
         World world = pair(Mode.RECORDS);
         SimulatedInstance first = world.instances.get(0);
@@ -123,6 +148,7 @@ class LostDataTest {
         world.instances.get(1).close();
         world.member(1).delete();
         world.record(1).delete();
+        first.terms.get(0).state().commitAlone(Map.of(), Set.of(MemberState.assignmentKey(1)));
 
         first.frozen = false;
         world.rounds(ENOUGH);

@@ -3,20 +3,19 @@ package io.leasehold.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.QuietLog;
-import io.leasehold.SearchDepth;
 import io.leasehold.partition.World.Mode;
+import io.leasehold.store.StateVersion;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each partition has one worker, and each instance its share. */
 @ExtendWith(QuietLog.class)
-@Tag("search")
 class RebalancerTest {
     static final int ENOUGH = 60;
 
@@ -69,53 +68,6 @@ class RebalancerTest {
         assertThat(instance.reads - before).isBetween(20, 40);
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"SHARED", "RECORDS"})
-    void anInstanceThatJoinsGetsItsShareAndNothingElseMoves(Mode mode) {
-        World world = world(64, 3, mode);
-        int before = world.begun;
-
-        world.join(1);
-        world.rounds(ENOUGH);
-
-        assertThat(world.begun - before).isEqualTo(16);
-        assertThat(world.shares()).containsExactly(16, 16, 16, 16);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"SHARED, false", "SHARED, true", "RECORDS, false", "RECORDS, true"})
-    void thePartitionsOfAnInstanceThatStopsGoStraightToTheirNextOwners(Mode mode, boolean crashes) {
-        World world = world(64, 4, mode);
-        world.instances.forEach(instance -> instance.mostHeld = 0);
-        int before = world.begun;
-
-        SimulatedInstance stopped = world.instances.get(2);
-        Runnable stop = crashes ? stopped::crash : stopped::close;
-        stop.run();
-        world.rounds(ENOUGH);
-
-        assertThat(world.begun - before).isEqualTo(16);
-        assertThat(world.shares()).containsExactly(21, 21, 22);
-        assertThat(world.instances)
-                .allSatisfy(instance -> assertThat(instance.mostHeld).isLessThanOrEqualTo(22));
-    }
-
-    @Test
-    void aRestartMovesOnlyTheShareOfTheInstanceAwayAndBack() {
-        World world = world(64, 4);
-        for (int restart = 0; restart < 4; restart++) {
-            int before = world.begun;
-
-            world.instances.get(0).close();
-            world.rounds(8);
-            world.join(1);
-            world.rounds(ENOUGH);
-
-            assertThat(world.begun - before).isEqualTo(2 * 16);
-            assertThat(world.shares()).containsExactly(16, 16, 16, 16);
-        }
-    }
-
     @Test
     void eachInstanceHoldsOneLeaseAfterOthersHaveLeft() {
         World world = world(64, 20);
@@ -127,6 +79,62 @@ class RebalancerTest {
 
         assertThat(world.heldLeases()).isEqualTo(2);
         assertThat(world.shares()).containsExactly(32, 32);
+    }
+
+    @Test
+    void aFreeLeaseIsReleasedOnlyWhenNoInstanceStandsByForIt() {
+        World world = world(12, 6);
+        SimulatedRow lease = world.instances.get(2).terms.get(0).row;
+        long epoch = lease.lease.epoch();
+
+        world.instances.get(2).close();
+        world.rounds(ENOUGH);
+
+        assertThat(lease.lease.vacant()).isTrue();
+        assertThat(lease.lease.epoch()).isEqualTo(epoch + 1);
+    }
+
+    @Test
+    void aFreeLeaseThatCannotBeClaimedKeepsNoInstanceFromJoining() {
+        World world = world(4, 2);
+        world.instances.get(0).close();
+        world.rounds(ENOUGH);
+        world.member(0).refusesClaims = true;
+
+        world.join(1);
+        world.rounds(ENOUGH);
+
+        assertThat(world.shares()).containsExactly(2, 2);
+    }
+
+    @Test
+    void anInstanceKeepsOnlyTheNewestAssignmentsOfOtherInstancesInMemory() {
+        World world = world(60, 1);
+        for (int i = 0; i < 5; i++) {
+            world.join(1);
+            world.rounds(ENOUGH);
+        }
+
+        View view = Objects.requireNonNull(
+                world.instances.get(5).rebalancer.overview().view());
+
+        assertThat(IntStream.range(0, view.members())
+                        .map(member -> view.state(member).assignments().size())
+                        .sum())
+                .isEqualTo(60);
+    }
+
+    @Test
+    void aStateThatWasNeverOpenedCompletelyIsOpenedAgain() {
+        World world = world(2, 1);
+
+        world.member(1).lease = new MemberLease.Heartbeat(1, 0, false, StateVersion.NONE);
+        world.member(1).isHalfOpen = true;
+        world.rounds(ENOUGH);
+        world.join(1);
+        world.rounds(ENOUGH);
+
+        assertThat(world.shares()).containsExactly(1, 1);
     }
 
     @Test
@@ -160,6 +168,24 @@ class RebalancerTest {
     }
 
     @Test
+    void anInstanceThatNeverRenewsDelaysTheOthersOnlyBriefly() {
+        World world = world(8, 1);
+        world.member(1).isSilent = true;
+        world.join(1);
+        world.rounds(2);
+
+        SimulatedInstance healthy = world.join(1);
+        for (int restart = 0; restart < 6; restart++) {
+            world.rounds(World.INTERVAL);
+            SimulatedRow lease = world.member(1);
+            lease.lease = new MemberLease.Heartbeat(
+                    lease.lease.epoch(), 1 - lease.lease.renewals(), false, lease.lease.state());
+        }
+
+        assertThat(healthy.held()).hasSize(4);
+    }
+
+    @Test
     void anInstanceThatHasGoneSilentGetsNoPartitions() {
         World world = world(12, 3);
         SimulatedInstance silent = world.instances.get(2);
@@ -173,31 +199,6 @@ class RebalancerTest {
 
         assertThat(world.instances.get(0).held()).hasSize(8);
         assertThat(world.instances.get(0).rebalancer.overview().free()).isEqualTo(4);
-    }
-
-    /** One number can mean different work to them. The oldest release doesn't store its count. */
-    @ParameterizedTest
-    @CsvSource({"4, 8, true", "8, 4, true", "4, 8, false", "8, 4, false"})
-    void anInstanceWithAnotherCountBeginsWhenAllOthersHaveStopped(int before, int after, boolean stored) {
-        for (int seed = 0; seed < 10; seed++) {
-            World world = new World(Choices.random(seed, 0), before, Mode.UPGRADE);
-            world.oldStoresCount = false;
-            List<SimulatedInstance> old =
-                    stored ? List.of(world.join(1), world.join(1)) : List.of(world.joinOld(), world.joinOld());
-            world.rounds(ENOUGH);
-
-            world.partitions = after;
-            for (int left = 2; left > 0; left--) {
-                SimulatedInstance waiting = world.join(1);
-                world.rounds(ENOUGH);
-                assertThat(waiting.held()).isEmpty();
-                assertThat(old.get(2 - left).held()).hasSize(before / left);
-                old.get(2 - left).close();
-            }
-            world.rounds(ENOUGH);
-
-            assertThat(world.shares()).containsExactly(after / 2, after / 2);
-        }
     }
 
     @Test
@@ -234,31 +235,5 @@ class RebalancerTest {
         world.rounds(60 * World.INTERVAL);
 
         assertThat(world.member(0).entries()).containsKey("partition.0.done").doesNotContainKey("partition.1.done");
-    }
-
-    /** Whatever fails and freezes, the referee refuses a second worker, a lost commit and an old epoch. */
-    @Test
-    void noPartitionEverHasTwoWorkersOrLosesACommit() {
-        for (int seed = 0; seed < SearchDepth.of(21, 600); seed++) {
-            runLongHistory(seed);
-        }
-    }
-
-    static void runLongHistory(int seed) {
-        Mode mode = List.of(Mode.values()).get(seed % 3);
-        World world = new World(Choices.random(seed, 0.1), 12, mode);
-        SimulatedInstance unused = mode == Mode.UPGRADE ? world.joinOld() : world.join(1);
-        world.rounds(150);
-        world.calmDown();
-        world.join(1);
-        world.rounds(World.INTERVAL);
-        world.stopOldInstances();
-
-        world.roundsUntil("seed " + seed + ": the shares are even", 400, () -> {
-            List<Integer> shares = world.shares();
-            return world.isEverythingWorkedOn()
-                    && shares.get(shares.size() - 1) - shares.get(0) <= 1
-                    && world.heldLeases() == shares.size();
-        });
     }
 }

@@ -36,6 +36,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     boolean isPaused;
     boolean frozen;
     boolean isIdle;
+    boolean lacksRecords;
     IntPredicate cannotBegin = partition -> false;
     IntPredicate cannotEnd = partition -> false;
     IntPredicate cannotRead = member -> false;
@@ -147,7 +148,10 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
 
     /** A lease reports the end of a term before it begins another. */
     boolean canAcquire(SimulatedRow row) {
-        return !frozen && contendsFor.contains(row.number) && terms.stream().noneMatch(term -> term.row == row);
+        return !frozen
+                && !row.refusesClaims
+                && contendsFor.contains(row.number)
+                && terms.stream().noneMatch(term -> term.row == row);
     }
 
     void acquire(SimulatedRow row) {
@@ -266,7 +270,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
 
     @Override
     public boolean offersRecords() {
-        return world.offersRecords && !isOld;
+        return world.offersRecords && !isOld && !lacksRecords;
     }
 
     @Override

@@ -26,6 +26,8 @@ final class SimulatedRow {
     /** Its holder neither renews nor loses it. */
     boolean isSilent;
 
+    boolean refusesClaims;
+
     /** The last write has no answer. */
     boolean isUncertain;
 

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
  * Reads fail or are old. Instances pause in the middle of polls and commits. An operator deletes released leases.
  */
 final class World {
-    static final long ROUND_NS = 1_000;
+    static final long ROUND_NS = 1_000_000_000;
 
     /** The renew interval and the ttl, in rounds. To keep histories short, a holder renews in every round. */
     static final int INTERVAL = 5;

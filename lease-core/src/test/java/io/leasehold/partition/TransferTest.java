@@ -1,0 +1,110 @@
+package io.leasehold.partition;
+
+import static io.leasehold.partition.RebalancerTest.ENOUGH;
+import static io.leasehold.partition.RebalancerTest.world;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.QuietLog;
+import io.leasehold.partition.World.Mode;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** As few partitions move as possible, and each pauses only briefly. */
+@ExtendWith(QuietLog.class)
+class TransferTest {
+    private static final List<Mode> LAYOUTS = List.of(Mode.SHARED, Mode.RECORDS);
+
+    @Test
+    void anInstanceThatJoinsGetsItsShareAndNothingElseMoves() {
+        for (Mode mode : LAYOUTS) {
+            World world = world(64, 3, mode);
+            int before = world.begun;
+
+            world.join(1);
+            world.rounds(ENOUGH);
+
+            assertThat(world.begun - before).isEqualTo(16);
+            assertThat(world.shares()).containsExactly(16, 16, 16, 16);
+        }
+    }
+
+    @Test
+    void thePartitionsOfAnInstanceThatLeavesGoStraightToTheirNextOwners() {
+        LAYOUTS.forEach(mode -> requireDirectTransfers(mode, SimulatedInstance::close));
+    }
+
+    @Test
+    void thePartitionsOfAnInstanceThatCrashesGoStraightToTheirNextOwners() {
+        LAYOUTS.forEach(mode -> requireDirectTransfers(mode, SimulatedInstance::crash));
+    }
+
+    private static void requireDirectTransfers(Mode mode, Consumer<SimulatedInstance> stop) {
+        World world = world(64, 4, mode);
+        world.instances.forEach(instance -> instance.mostHeld = 0);
+        int before = world.begun;
+
+        stop.accept(world.instances.get(2));
+        world.rounds(ENOUGH);
+
+        assertThat(world.begun - before).isEqualTo(16);
+        assertThat(world.shares()).containsExactly(21, 21, 22);
+        assertThat(world.instances).allMatch(instance -> instance.mostHeld <= 22);
+    }
+
+    @Test
+    void aRestartMovesOnlyTheShareOfTheInstanceAwayAndBack() {
+        World world = world(64, 4);
+        for (int restart = 0; restart < 4; restart++) {
+            int before = world.begun;
+
+            world.instances.get(0).close();
+            world.rounds(8);
+            world.join(1);
+            world.rounds(ENOUGH);
+
+            assertThat(world.begun - before).isEqualTo(2 * 16);
+            assertThat(world.shares()).containsExactly(16, 16, 16, 16);
+        }
+    }
+
+    @Test
+    void instancesThatStartShortlyAfterEachOtherGetTheirSharesInOneStep() {
+        World world = world(60, 1);
+
+        for (int i = 0; i < 3; i++) {
+            world.join(1);
+            world.rounds(3);
+        }
+        world.rounds(ENOUGH);
+
+        assertThat(world.begun).isEqualTo(60 + 45);
+    }
+
+    @Test
+    void theReceiverPollsQuicklyBeforeTheWorkStops() {
+        World world = world(2, 1);
+        world.calm = true;
+        SimulatedInstance receiver = world.join(1);
+
+        world.roundsUntil("announced", ENOUGH, world::isTransferAnnounced);
+
+        assertThat(world.instances.get(0).held()).hasSize(2);
+        assertThat(receiver.rebalancer.delayNs()).isEqualTo(TimeUnit.MILLISECONDS.toNanos(20));
+        world.rounds(ENOUGH);
+        assertThat(receiver.rebalancer.delayNs()).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(20));
+    }
+
+    @Test
+    void atMost50PartitionsStopAtOnce() {
+        World world = world(400, 1);
+        SimulatedInstance sender = world.instances.get(0);
+        world.join(1);
+
+        world.roundsUntil("a transfer has begun", ENOUGH, () -> sender.held().size() < 400);
+
+        assertThat(sender.held()).hasSize(350);
+    }
+}
