@@ -9,6 +9,7 @@ import io.leasehold.store.StateVersion;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A member lease with its state, or the record of a partition, as all instances share it. */
@@ -27,6 +28,9 @@ final class SimulatedRow {
     boolean isSilent;
 
     boolean refusesClaims;
+
+    /** Which writes succeed without an answer. */
+    Predicate<Map<String, String>> losesAnswer = entries -> false;
 
     /** The last write has no answer. */
     boolean isUncertain;
@@ -69,7 +73,7 @@ final class SimulatedRow {
 
     private boolean send(@Nullable StateRecord expected, StateRecord next) {
         writeDelayed();
-        switch (world.trouble(3)) {
+        switch (losesAnswer.test(next.entries()) ? 2 : world.trouble(3)) {
             case 0 -> {
                 boolean written = replace(expected, next);
                 isUncertain &= !written;

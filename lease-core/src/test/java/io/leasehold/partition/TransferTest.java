@@ -97,6 +97,24 @@ class TransferTest {
         assertThat(receiver.rebalancer.delayNs()).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(20));
     }
 
+    /** The receiver may have read it, and a successor that doesn't find it would begin the partition as well. */
+    @Test
+    void aLaterCommitDoesNotUndoATransferThatHadNoAnswer() {
+        World world = world(2, 1, Mode.SHARED);
+        world.calm = true;
+        SimulatedInstance sender = world.instances.get(0);
+        sender.isIdle = true;
+        SimulatedRow state = world.member(0);
+        state.losesAnswer = entries -> "2 1".equals(entries.get("turn.1"));
+        world.join(1);
+        world.roundsUntil("the transfer has no answer", ENOUGH, () -> state.isUncertain);
+        state.losesAnswer = entries -> false;
+
+        sender.rebalancer.held().get(0).state().commit("position", "5");
+
+        assertThat(state.entries()).containsEntry("turn.1", "2 1").containsEntry("partition.0.position", "5");
+    }
+
     @Test
     void atMost50PartitionsStopAtOnce() {
         World world = world(400, 1);
