@@ -7,8 +7,8 @@ import io.leasehold.store.LeaseStore;
 /**
  * Makes the stores of all leases. A bean of this type replaces the stores that {@code lease.store} and {@code
  * lease.state.store} name. Called once for each lease at startup. With partitions or {@code lease.spread}, it is also called for
- * {@code <name>-0}, {@code <name>-1} and so on, at startup or later. A store that is {@link AutoCloseable} is closed with the
- * context, after its lease.
+ * {@code <name>-0}, {@code <name>-1} and so on, at startup or later. That may include up to 64 names that are never used, so
+ * creating a store should be cheap. A store that is {@link AutoCloseable} is closed with the context, after its lease.
  */
 public interface LeaseStores {
 

@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
@@ -32,17 +33,25 @@ final class ConfiguredStores implements LeaseStores {
         factories.forEach(factory -> this.factories.put(factory.name(), factory));
     }
 
-    /** An instance that always leads reads the lease's id and epoch from the state's store, so that it continues that state. */
     @Override
     public LeaseStore leaseStore(LeaseSettings settings) {
-        return properties.store() == Store.NONE
-                ? stateFactory().leaseStore(settings)
-                : factory("lease.store", properties.store()).leaseStore(settings);
+        return leaseFactory().leaseStore(settings);
     }
 
     @Override
     public StateStore stateStore(LeaseSettings settings) {
         return stateFactory().stateStore(settings);
+    }
+
+    /** The stores of a member lease after the first. A search for member leases asks for many that are never used. */
+    Partitions.Stores ofFurtherMember(LeaseSettings settings) {
+        return new Partitions.Stores(
+                leaseFactory().furtherLeaseStore(settings), stateFactory().furtherStateStore(settings));
+    }
+
+    /** An instance that always leads reads the lease's id and epoch from the state's store, so that it continues that state. */
+    private StoreFactory leaseFactory() {
+        return properties.store() == Store.NONE ? stateFactory() : factory("lease.store", properties.store());
     }
 
     private StoreFactory stateFactory() {

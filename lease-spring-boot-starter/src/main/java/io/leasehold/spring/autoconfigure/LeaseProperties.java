@@ -42,6 +42,9 @@ import org.springframework.boot.convert.DurationUnit;
  *     processes or running machines are cloned.
  * @param spread Whether the instances know each other: they share several leases, and the live page shows who could take over.
  * @param weight How many partitions or shared leases this instance gets, in relation to other instances.
+ * @param stuckAfter How long a call for a partition may take before health and metrics report it. The call is not interrupted.
+ * @param partitionRecords Whether each partition gets its own record for its checkpoints once all instances support that. If
+ *     false, a rollback to a release without such records stays possible. Has no effect after the switch.
  * @param leases Several leases by name, instead of one. Unset properties are inherited from "lease".
  * @param verifyDelay Delay before a failed read or write of the lease is retried, unless lease.retry-delay is set.
  * @param integrationRole Role of the Spring Integration endpoints that run on the leader only.
@@ -66,6 +69,8 @@ record LeaseProperties(
         @DefaultValue("true") boolean detectCrashes,
         @DefaultValue("false") boolean spread,
         @DefaultValue("1") int weight,
+        @DurationUnit(ChronoUnit.NANOS) @DefaultValue("1m") Duration stuckAfter,
+        @DefaultValue("true") boolean partitionRecords,
         @DefaultValue Map<String, Named> leases,
         @DurationUnit(ChronoUnit.NANOS) @Nullable Duration verifyDelay,
         @Nullable String integrationRole,
@@ -161,6 +166,8 @@ record LeaseProperties(
      * @param startAttempts How often a listener that fails is started before another instance gets this lease.
      * @param onListenerStop What the leader does when the application stops a listener that follows this lease.
      * @param partitions Number of partitions that are spread over all instances, instead of one leader for all the work.
+     * @param stuckAfter How long a call for a partition of this lease may take before it is reported.
+     * @param partitionRecords Whether each partition of this lease gets its own record for its checkpoints.
      * @param verifyDelay Deprecated name of retry-delay.
      * @param integrationRole Role of the Spring Integration endpoints that follow this lease. Deprecated: use listeners.
      */
@@ -177,6 +184,8 @@ record LeaseProperties(
             @Nullable Integer startAttempts,
             @Nullable ListenerStopPolicy onListenerStop,
             @Nullable Integer partitions,
+            @DurationUnit(ChronoUnit.NANOS) @Nullable Duration stuckAfter,
+            @Nullable Boolean partitionRecords,
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration verifyDelay,
             @Nullable String integrationRole) {}
 

@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Named;
 import io.leasehold.spring.internal.ListenerNames;
@@ -111,6 +112,18 @@ record LeaseSpec(
 
     int partitions() {
         return Objects.requireNonNull(Objects.requireNonNull(own).partitions());
+    }
+
+    /** Applies the properties that only partitions have. */
+    void configure(Partitions partitions, Environment environment) {
+        try {
+            partitions.reportStuckAfter(Objects.requireNonNull(said(Named::stuckAfter, properties.stuckAfter())));
+        } catch (LeaseConfigurationException e) {
+            throw broken(e, environment);
+        }
+        if (Boolean.FALSE.equals(said(Named::partitionRecords, properties.partitionRecords()))) {
+            partitions.postponeRecords();
+        }
     }
 
     /** The name of a property of this one of several leases. */

@@ -103,11 +103,13 @@ final class Leases {
 
     Partitions partitions(String name, LeaseStore firstLease, StateStore firstState) {
         requireNoListeners(name);
-        return partitions(
+        Partitions partitions = partitions(
                 settings(name),
                 spec(name).partitions(),
                 new Partitions.Stores(firstLease, firstState),
                 BeanHandler.of(name, properties.partitioned(), context));
+        spec(name).configure(partitions, context.getEnvironment());
+        return partitions;
     }
 
     /** Lets the instances know each other, and share the leases that have no partitions. */
@@ -140,6 +142,10 @@ final class Leases {
         return new Partitions.Stores(stores.leaseStore(settings), stores.stateStore(settings));
     }
 
+    private Partitions.Stores furtherStores(LeaseSettings settings) {
+        return stores instanceof ConfiguredStores configured ? configured.ofFurtherMember(settings) : stores(settings);
+    }
+
     private Partitions partitions(
             LeaseSettings shared, int count, Partitions.Stores first, Partitions.Handler handler) {
         Partitions partitions = new Partitions(
@@ -147,7 +153,8 @@ final class Leases {
                 count,
                 properties.weight(),
                 settings -> {
-                    Partitions.Stores own = settings.name().equals(shared.name() + FIRST) ? first : stores(settings);
+                    Partitions.Stores own =
+                            settings.name().equals(shared.name() + FIRST) ? first : furtherStores(settings);
                     return properties.store() == Store.NONE
                             ? new Partitions.Stores(new SingleInstanceStore(own.lease(), own.state()), own.state())
                             : own;

@@ -17,6 +17,7 @@ import io.fabric8.mockwebserver.http.RecordedRequest;
 import io.leasehold.LeaderLease;
 import io.leasehold.faults.Ports;
 import io.leasehold.kubernetes.UnhinderedDispatcher;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -30,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -344,6 +346,34 @@ class LeaseKubernetesAutoConfigurationTest {
                             .contains("a Role with the verb get"));
                 });
         strict.destroy();
+    }
+
+    @Test
+    void theSearchForMemberLeasesOnlyReadsTheUnusedNames() {
+        List<String> requests = new CopyOnWriteArrayList<>();
+        Dispatcher objects = new KubernetesCrudDispatcher();
+        KubernetesMockServer withoutList = newServer(new Dispatcher() {
+            @Override
+            public MockResponse dispatch(RecordedRequest request) {
+                requests.add(request.getMethod() + " " + request.getPath());
+                boolean lists =
+                        request.getMethod().equals("GET") && request.getPath().matches(".*/leases(\\?.*)?");
+                return lists ? new MockResponse().setResponseCode(403) : objects.dispatch(request);
+            }
+        });
+        withoutList.init();
+        runner.withPropertyValues("lease.leases.feeds.partitions=1", "lease.leases.jobs.ttl=1h", "lease.spread=true")
+                .withBean(KubernetesClient.class, () -> newClient("http://localhost:" + withoutList.getPort()))
+                .run(context -> {
+                    await().until(() -> context.getBean(Partitions.class).held().size() == 1);
+                    await().until(() -> requests.stream().anyMatch(request -> request.endsWith("/orders-64")));
+                });
+        withoutList.destroy();
+        assertThat(requests)
+                .filteredOn(request -> request.matches(".*/(feeds|orders)-40.*"))
+                .containsExactlyInAnyOrder(
+                        "GET /apis/coordination.k8s.io/v1/namespaces/test/leases/feeds-40",
+                        "GET /apis/coordination.k8s.io/v1/namespaces/test/leases/orders-40");
     }
 
     @Test

@@ -27,10 +27,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.AutowireCandidateQualifier;
@@ -40,6 +42,8 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -114,8 +118,8 @@ class PartitionedLeaseTest {
     }
 
     /** All partitions are here, and so is a table for rows. */
-    private void withDatabase(DatabaseWork work) {
-        runnerWithDatabase().run(context -> {
+    private void withDatabase(DatabaseWork work, String... properties) {
+        runnerWithDatabase().withPropertyValues(properties).run(context -> {
             Partitions partitions = context.getBean(Partitions.class);
             await().until(() -> partitions.held().size() == 6);
             JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
@@ -124,22 +128,34 @@ class PartitionedLeaseTest {
         });
     }
 
-    @Test
-    void aTransactionOfAnInstanceThatHasLostItsPartitionsIsRolledBack() {
-        withDatabase((partitions, jdbc, transaction) -> {
-            StateStore states = new JdbcStores(
-                            Objects.requireNonNull(jdbc.getDataSource()), JdbcStores.Options.DEFAULTS)
-                    .state("feeds-0");
-            AtomicBoolean succeeded = new AtomicBoolean();
-            assertThatThrownBy(() -> partitions.forEach(partition -> transaction.executeWithoutResult(status -> {
-                        jdbc.update("insert into work values (?)", partition.number());
-                        if (succeeded.compareAndSet(false, true)) {
-                            states.open(states.head().epoch() + 1, "successor", "jdbc:lease/feeds-0");
-                        }
-                    })))
-                    .isInstanceOf(StateFenceException.class);
-            assertThat(jdbc.queryForList("select id from work", Integer.class)).isEmpty();
-        });
+    /** Opens the state that has a partition's checkpoints, as its next owner does before it begins. */
+    private static void takeOver(StateStore member, int partition) {
+        StateStore record = member.partition(partition).orElseThrow();
+        StateStore fenced = record.head().epoch() > 0 ? record : member;
+        fenced.open(
+                fenced.head().epoch() + 1,
+                "successor",
+                Objects.requireNonNull(fenced.head().leaseId()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTransactionOfAnInstanceThatHasLostItsPartitionsIsRolledBack(boolean records) {
+        withDatabase(
+                (partitions, jdbc, transaction) -> {
+                    StateStore states = new JdbcStores(
+                                    Objects.requireNonNull(jdbc.getDataSource()), JdbcStores.Options.DEFAULTS)
+                            .state("feeds-0");
+                    assertThatThrownBy(() ->
+                                    partitions.forEach(partition -> transaction.executeWithoutResult(status -> {
+                                        jdbc.update("insert into work values (?)", partition.number());
+                                        takeOver(states, partition.number());
+                                    })))
+                            .isInstanceOf(StateFenceException.class);
+                    assertThat(jdbc.queryForList("select id from work", Integer.class))
+                            .isEmpty();
+                },
+                "lease.partition-records=" + records);
     }
 
     /** Is replaced during its first transaction, and writes the row 2 when it stops. */
@@ -161,7 +177,7 @@ class PartitionedLeaseTest {
             if (!failure.isDone()) {
                 failure.complete(catchThrowable(() -> transaction.executeWithoutResult(status -> {
                     jdbc.update("insert into work values (1)");
-                    states.open(states.head().epoch() + 1, "successor", "jdbc:lease/feeds-0");
+                    takeOver(states, partition.number());
                 })));
             }
         }
@@ -176,10 +192,11 @@ class PartitionedLeaseTest {
         }
     }
 
-    @Test
-    void aHandlerIsFencedWhenItBeginsAndCanStillCleanUpWhenItEnds() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aHandlerIsFencedWhenItBeginsAndCanStillCleanUpWhenItEnds(boolean records) {
         runnerWithDatabase()
-                .withPropertyValues("lease.leases.feeds.partitions=1")
+                .withPropertyValues("lease.leases.feeds.partitions=1", "lease.partition-records=" + records)
                 .withBean(ReplacedHandler.class)
                 .run(context -> {
                     ReplacedHandler handler = context.getBean(ReplacedHandler.class);
@@ -273,6 +290,15 @@ class PartitionedLeaseTest {
     void aDirectoryThatCannotBeUsedEndsTheStart() {
         runner.withPropertyValues("lease.file.path=" + directory.resolve("missing/too"))
                 .run(context -> assertThat(context).hasFailed());
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aSingleInstanceWarnsOnceThatItsCheckpointsAreInMemory(CapturedOutput output) {
+        runner.withPropertyValues("lease.store=none").run(context -> {
+            await().until(() -> context.getBean(Partitions.class).held().size() == 6);
+            assertThat(output).containsOnlyOnce("its state is kept in memory");
+        });
     }
 
     @Test

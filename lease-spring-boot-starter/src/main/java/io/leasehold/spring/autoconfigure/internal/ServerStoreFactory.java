@@ -42,6 +42,16 @@ public abstract class ServerStoreFactory implements StoreFactory, SmartInitializ
         return store;
     }
 
+    @Override
+    public final LeaseStore furtherLeaseStore(LeaseSettings settings) {
+        return newLeaseStore(settings);
+    }
+
+    @Override
+    public final StateStore furtherStateStore(LeaseSettings settings) {
+        return newStateStore(settings);
+    }
+
     /** The timeout of a call. A call that hangs leaves time for a retry before the next renew, and doesn't delay a commit long. */
     protected static Duration timeout(LeaseSettings settings) {
         Duration half = settings.renewInterval().dividedBy(2);

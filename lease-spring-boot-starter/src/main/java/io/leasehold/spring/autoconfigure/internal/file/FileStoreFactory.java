@@ -38,15 +38,25 @@ public final class FileStoreFactory implements StoreFactory {
     @Override
     public StateStore stateStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
-        if (files.singleInstance() && !paths.isStateSet()) {
-            if (!paths.isOfInstance()) {
-                LOG.warn(
-                        "Lease {}: no directory is set, so its state is kept in memory and lost with this process",
-                        settings.name());
-            }
+        if (isStateInMemory(paths) && !paths.isOfInstance()) {
+            LOG.warn(
+                    "Lease {}: no directory is set, so its state is kept in memory and lost with this process",
+                    settings.name());
+        }
+        return furtherStateStore(settings);
+    }
+
+    @Override
+    public StateStore furtherStateStore(LeaseSettings settings) {
+        LeasePaths paths = paths(settings);
+        if (isStateInMemory(paths)) {
             return MemoryStores.state();
         }
         return open(paths.stateProperty(), () -> FileStores.state(paths.state(), settings.name(), options(paths)));
+    }
+
+    private boolean isStateInMemory(LeasePaths paths) {
+        return files.singleInstance() && !paths.isStateSet();
     }
 
     /** The leases behind partitions and {@code lease.spread} have a numeric suffix, and so do their directories. */

@@ -1,0 +1,69 @@
+package io.leasehold.spring.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.spring.PartitionedApplication;
+import io.leasehold.spring.PartitionedApplication.Work;
+import io.leasehold.spring.StarterAutoConfigurations;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+class PartitionPropertiesTest {
+    private final ApplicationContextRunner runner = new ApplicationContextRunner()
+            .withConfiguration(StarterAutoConfigurations.all())
+            .withPropertyValues("lease.store=none", "lease.ttl=1h", "lease.leases.feeds.partitions=1");
+
+    @ParameterizedTest
+    @CsvSource({
+        "lease.weight=1, lease.weight=1, 2",
+        "lease.partition-records=false, lease.weight=1, 0",
+        "lease.partition-records=true, lease.leases.feeds.partition-records=false, 0",
+        "lease.partition-records=false, lease.leases.feeds.partition-records=true, 2"
+    })
+    void partitionsGetRecordsUnlessThatIsPostponed(String shared, String own, int records) {
+        try (PartitionedApplication application =
+                PartitionedApplication.start(PartitionedApplication.newDatabase(), new Work(), shared, own)) {
+            application.awaitHeld(2);
+            application.partitions().forEach(partition -> partition.state().commit("last", "1"));
+            assertThat(application.jdbc().queryForList("select name from lease_state where name like '%#%'"))
+                    .hasSize(records);
+        }
+    }
+
+    @Test
+    void aLeasesOwnStuckAfterWins() {
+        Work work = new Work();
+        work.onBegin = partition -> work.hang();
+        try (PartitionedApplication application = PartitionedApplication.start(
+                PartitionedApplication.newDatabase(),
+                work,
+                "lease.stuck-after=1d",
+                "lease.leases.feeds.stuck-after=5ms")) {
+            await().untilAsserted(() -> assertThat(application.partitions().problems())
+                    .anyMatch(problem -> problem.description().contains("within PT0.005S")));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"lease.stuck-after, 0s", "lease.stuck-after, 60", "lease.leases.feeds.stuck-after, 400d"})
+    void aTimeOutOfRangeIsRefusedWithThePropertyAndTheRule(String property, String value) {
+        runner.withPropertyValues(property + "=" + value)
+                .run(context -> assertThat(context.getStartupFailure())
+                        .hasMessageContaining("The property " + property + ", set to '" + value + "', breaks a rule")
+                        .hasMessageContaining("between 1 ms and 365 days")
+                        .hasMessageContaining("Choose a time in that range"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease.stuck-after", "lease.partition-records", "lease.leases.feeds.partition-records"})
+    void aValueOfAnotherTypeIsRefused(String property) {
+        runner.withPropertyValues(property + "=later")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .hasStackTraceContaining(property)
+                        .hasStackTraceContaining("'later'"));
+    }
+}
