@@ -1,10 +1,26 @@
 package io.leasehold.spring.health;
 
+import io.leasehold.partition.PartitionProblem;
+import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.internal.ProblemGroup;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
-/** The health of some partitions: UNKNOWN while this instance can't see the others. Costs no I/O. */
+/**
+ * The health of some partitions. Costs no I/O.
+ *
+ * <p>DOWN: an operator has to act. UNKNOWN: this instance can't see the others, or has another problem. A slow action must not
+ * take a working application out of its load balancer.
+ */
 final class PartitionsHealthIndicator extends AbstractHealthIndicator {
     private final Partitions partitions;
 
@@ -15,6 +31,7 @@ final class PartitionsHealthIndicator extends AbstractHealthIndicator {
     @Override
     protected void doHealthCheck(Health.Builder builder) {
         Partitions.Status status = partitions.status();
+        List<PartitionProblem> problems = partitions.problems();
         builder.up()
                 .withDetail("partitions", status.total())
                 .withDetail("held", status.held())
@@ -22,8 +39,76 @@ final class PartitionsHealthIndicator extends AbstractHealthIndicator {
                 .withDetail("free", status.free())
                 .withDetail("unconfirmedRenewals", partitions.unverifiedRenews())
                 .withDetail("unconfirmedStreak", partitions.unverifiedStreak());
+        if (!problems.isEmpty()) {
+            builder.unknown()
+                    .withDetail("problems", details(problems))
+                    .withDetail("reason", "The work on some partitions doesn't go on here.");
+        }
         if (status.failure() != null) {
             builder.unknown().withDetail("reason", status.failure());
         }
+        String remedies = Stream.concat(partitions.stateFailure().stream(), remedies(problems))
+                .collect(Collectors.joining(" "));
+        if (!remedies.isEmpty()) {
+            builder.down().withDetail("reason", remedies);
+        }
+    }
+
+    /** Plain maps, which a native image can serialize without hints. */
+    private static Map<String, Object> details(List<PartitionProblem> problems) {
+        Map<String, Object> byKind = new LinkedHashMap<>();
+        for (ProblemGroup group : ProblemGroup.of(problems)) {
+            Map<String, Object> details = new LinkedHashMap<>();
+            details.put("count", group.count());
+            details.put("partitions", group.partitions());
+            details.put("descriptions", group.descriptions());
+            byKind.put(group.kind(), details);
+        }
+        return byKind;
+    }
+
+    private Stream<String> remedies(List<PartitionProblem> problems) {
+        boolean works = works(problems);
+        return problems.stream()
+                .map(PartitionProblem::kind)
+                .distinct()
+                .map(kind -> remedy(kind, works))
+                .filter(Objects::nonNull);
+    }
+
+    /** A partition counts as held while its work begins, even if that call hangs or is about to fail again. */
+    private boolean works(List<PartitionProblem> problems) {
+        Set<Integer> notBegun = problems.stream()
+                .filter(problem -> problem.kind() == Kind.BEGIN_FAILS || problem.kind() == Kind.BEGIN_HANGS)
+                .map(PartitionProblem::partition)
+                .collect(Collectors.toSet());
+        return partitions.held().stream().anyMatch(partition -> !notBegun.contains(partition.number()));
+    }
+
+    /** Null if the instance isn't DOWN because of such a problem. */
+    private @Nullable String remedy(Kind kind, boolean works) {
+        return switch (kind) {
+            case CHECKPOINTS_LOST ->
+                "The checkpoints of some partitions are lost. Restore their records from a backup, or accept the loss"
+                        + " with a POST or DELETE to the endpoint leasestate/" + partitions.name()
+                        + "/<partition> of this instance.";
+            case END_FAILS ->
+                "The work on some partitions can't be stopped, so they can't move. Fix the cause of the exception, or"
+                        + " restart this instance.";
+            case END_HANGS ->
+                "The work on some partitions hasn't stopped, so they can't move. Take a thread dump, and restart this"
+                        + " instance.";
+            case BEGIN_FAILS ->
+                works
+                        ? null
+                        : "This instance works on no partition, because the work fails to begin. Fix the cause of the"
+                                + " exception; the instance retries by itself.";
+            case BEGIN_HANGS ->
+                works
+                        ? null
+                        : "This instance works on no partition, because the start of the work hangs. Take a thread dump,"
+                                + " and restart this instance.";
+            default -> null;
+        };
     }
 }
