@@ -263,3 +263,25 @@ tests:
           - { labels: '{alertname="LeasePartitionsAreIdle",name="feeds"}', value: 1 }
           - { labels: '{alertname="LeasePartitionsAreIdle",name="tenants"}', value: 1 }
           - { labels: '{alertname="LeasePartitionsAreIdle",name="mail"}', value: 1 }
+
+  - name: An action for partition 3 is slow for a minute, and the checkpoints of partition 7 are lost for twenty
+    interval: 1m
+    input_series:
+      - { series: 'lease_partitions_problem{name="feeds",instance="a",partition="3",kind="action_hangs"}', values: '1 stale' }
+      - { series: 'lease_partitions_problem{name="feeds",instance="b",partition="7",kind="checkpoints_lost"}', values: '1x19 stale' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 1m }
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="LeasePartitionHasProblem",name="feeds",instance="b"}', value: 1 }
+      - { expr: *firing, eval_time: 22m }
+    alert_rule_test:
+      - alertname: LeasePartitionHasProblem
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, name: feeds, instance: b, partition: '7', kind: checkpoints_lost }
+            exp_annotations:
+              summary: 'Partition 7 of feeds has a problem on b: checkpoints_lost.'
+              look_at: The instance's health, which has the cause. lease_partitions_problems counts all its problems.
+              action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.

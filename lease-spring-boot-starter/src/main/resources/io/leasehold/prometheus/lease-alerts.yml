@@ -111,7 +111,7 @@ groups:
           look_at: Whether the other instances run. Their health says why they can't read the lease.
           action: Start another instance, or repair its access to the lease's store.
 
-      # The partitions of an instance that has failed aren't free until another one has taken its place.
+      # The partitions of an instance that has failed aren't free until the others notice its silence.
       - alert: LeasePartitionsAreIdle
         expr: |
           sum by (namespace, name) (lease_partitions_held) == 0
@@ -130,3 +130,14 @@ groups:
           summary: Nobody works on some partitions of {{ $labels.name }}, or on any of them.
           look_at: Whether instances are running. Their logs and their health say why they can't take the partitions.
           action: Start the application, or repair the lease's store. If the application was removed, silence the alert for a day.
+
+      # An instance has at most 20 of these series for each lease.
+      - alert: LeasePartitionHasProblem
+        expr: lease_partitions_problem == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Partition {{ $labels.partition }} of {{ $labels.name }} has a problem on {{ $labels.instance }}: {{ $labels.kind }}.'
+          look_at: The instance's health, which has the cause. lease_partitions_problems counts all its problems.
+          action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.

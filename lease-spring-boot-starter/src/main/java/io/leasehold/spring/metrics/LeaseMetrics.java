@@ -6,6 +6,7 @@ import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.Workers;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
@@ -21,7 +22,9 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -32,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * asks, so none goes stale; sampling costs no I/O. The holder and the epoch are no tags: each of their values would make a new
  * series. How long operations take is in the timers that are made of the observations. Safe for use by several threads, and
  * with any number of registries.
+ *
+ * <p>The exception is {@code lease.partitions.problem}, whose series come and go with the problems, up to a second late.
  *
  * <p>Closing it takes its meters out of the registries. A registry has the meters of a lease once: where it has those of an
  * earlier lease of the same name, the new ones take their place.
@@ -44,9 +49,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Not measured: whether the listeners do useful work.
  */
 final class LeaseMetrics implements MeterBinder, AutoCloseable {
+    private static final Executor IN_A_SECOND = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Workers.SHARED);
+
     private final Supplier<Stream<LeaderLifecycle>> leases;
     private final Supplier<Stream<Partitions>> partitioned;
     private final Set<MeterRegistry> registries = ConcurrentHashMap.newKeySet();
+    private final Set<ProblemGauges> problems = ConcurrentHashMap.newKeySet();
     /** By identity: another lease's meter of the same name is equal. */
     private final Set<Meter> meters = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
@@ -77,6 +85,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
 
     @Override
     public void close() {
+        problems.forEach(ProblemGauges::close);
         for (MeterRegistry registry : registries) {
             registry.getMeters().stream().filter(meters::contains).forEach(registry::remove);
         }
@@ -95,13 +104,20 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                 () -> partitions.status().share());
         binding.gauge(
                 "lease.partitions.free",
-                "Partitions that no instance has",
+                "Partitions without an owner, or whose owner is silent or can't begin them",
                 () -> partitions.status().free());
         binding.counter(
                 "lease.partitions.moved",
                 "Partitions that this instance gave to others",
                 binding.name,
                 () -> partitions.status().moved());
+        binding.gauge(
+                "lease.partitions.problems",
+                "Problems that keep the work on partitions from going on at this instance",
+                () -> partitions.problems().size());
+        ProblemGauges gauges = new ProblemGauges(partitions, registry, IN_A_SECOND);
+        problems.add(gauges);
+        gauges.refresh();
     }
 
     /** Puts the meters of one lease into one registry. */

@@ -6,10 +6,12 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.time.Duration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -39,13 +41,22 @@ record MeteredApplication(ConfigurableApplicationContext context) implements Aut
                 .run());
     }
 
+    /** Once started, they have a problem. */
     private static Partitions partitions() {
         return new Partitions(
-                LeaseSettings.builder("orders").build(),
+                LeaseSettings.builder("orders")
+                        .ttl(Duration.ofHours(1))
+                        .renewInterval(Duration.ofMillis(200))
+                        .build(),
                 1,
                 1,
                 settings -> new Partitions.Stores(MemoryStores.lease(), MemoryStores.state()),
-                new Partitions.Handler() {});
+                new Partitions.Handler() {
+                    @Override
+                    public void begin(Partition partition) {
+                        throw new IllegalStateException("The feed is closed");
+                    }
+                });
     }
 
     LeaderLease lease() {

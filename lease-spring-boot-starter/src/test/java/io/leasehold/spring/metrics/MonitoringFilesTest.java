@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.manual.Manual;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,6 +45,9 @@ class MonitoringFilesTest {
             await().until(() -> has(application, "lease.renew"));
             application.lease().stepDown();
             await().until(() -> has(application, "lease.drain"));
+            application.context().getBean(Partitions.class).start();
+            await().until(() ->
+                    application.meters().find("lease.partitions.problem").gauge() != null);
             meters = application.meters().getMeters().stream()
                     .map(meter -> meter.getId().getName())
                     .filter(name -> name.startsWith("lease."))
