@@ -27,6 +27,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The page of the leases, as a person sees it in a browser. */
 class LeasePageTest {
@@ -123,6 +125,34 @@ class LeasePageTest {
             first.close();
             await().untilAsserted(
                             () -> assertThat(browser.text()).contains("12 partitions on 1 instance", "works on 12"));
+        }
+    }
+
+    @Test
+    void thePageShowsProblemsAndALostStateAsText() throws Exception {
+        Files.createDirectories(PICTURES);
+        String url = PartitionedApplication.newDatabase();
+        String web = "spring.main.web-application-type=servlet";
+        PartitionedApplication.Work work = new PartitionedApplication.Work();
+        work.onBegin = partition -> {
+            throw new IllegalStateException(HOSTILE);
+        };
+        try (Browser browser = new Browser(directory)) {
+            try (PartitionedApplication failing =
+                    PartitionedApplication.start(url, work, web, "lease.leases.feeds.partitions=60")) {
+                browser.open("http://localhost:" + failing.port() + "/actuator/lease/ui");
+                await().untilAsserted(() -> assertThat(browser.text())
+                        .contains("Partitions 0, 1, 2", "49 and 10 more: begin fails", HOSTILE));
+                assertThat(browser.run("return document.images.length").asInt()).isZero();
+                browser.picture(1280, 720, "light", PICTURES.resolve("problems-wide.png"));
+            }
+            new JdbcTemplate(new DriverManagerDataSource(url)).update("delete from lease_state");
+            try (PartitionedApplication lost = PartitionedApplication.start(url, work, web)) {
+                browser.open("http://localhost:" + lost.port() + "/actuator/lease/ui");
+                await().untilAsserted(() -> assertThat(browser.text())
+                        .contains("was lost", "empty the field 'state'")
+                        .doesNotContain("taken over soon"));
+            }
         }
     }
 

@@ -26,6 +26,10 @@ record Answer(String message, @Nullable Leader leader) {
         return new WebEndpointResponse<>(new Answer(message, LeaseView.leader(lease.status())), CONFLICT);
     }
 
+    static WebEndpointResponse<Answer> conflict(String message) {
+        return refused(CONFLICT, message);
+    }
+
     static WebEndpointResponse<Answer> refused(int status, String message) {
         return new WebEndpointResponse<>(new Answer(message, null), status);
     }

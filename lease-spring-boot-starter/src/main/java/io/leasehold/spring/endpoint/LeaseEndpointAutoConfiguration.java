@@ -38,8 +38,10 @@ final class LeaseEndpointAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     @ConditionalOnAvailableEndpoint
-    LeaseStateEndpoint leaseStateEndpoint(ObjectProvider<LeaderLifecycle> lifecycles) {
-        return new LeaseStateEndpoint(lifecycles.stream().toList());
+    LeaseStateEndpoint leaseStateEndpoint(
+            ObjectProvider<LeaderLifecycle> lifecycles, ObjectProvider<Partitions> partitioned) {
+        return new LeaseStateEndpoint(
+                lifecycles.stream().toList(), partitioned.stream().toList());
     }
 
     @Bean

@@ -3,6 +3,7 @@ package io.leasehold.spring.endpoint;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateFenceException;
@@ -11,14 +12,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.InvocationContext;
 import org.springframework.boot.actuate.endpoint.OperationArgumentResolver;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
@@ -27,20 +32,23 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 
 /**
- * Reads and replaces the state of a lease, on the leader only: its term fences the write. The state may be confidential, so
- * nobody has access unless {@code management.endpoint.leasestate.access} says so.
+ * Reads and replaces the state of a lease, on the leader only: its term fences the write. Any instance reads the checkpoints of a
+ * partition, and its owner replaces them. The state may be confidential, so nobody has access unless
+ * {@code management.endpoint.leasestate.access} says so.
  */
 @WebEndpoint(id = LeaseStateEndpoint.ID, defaultAccess = Access.NONE)
 final class LeaseStateEndpoint {
     static final String ID = "leasestate";
 
-    /** The selector, as a parameter. An entry of that name would take its place, so it is one that no state has. */
-    private static final String SELECTOR = "nameOfTheLease";
+    /** The selectors, as parameters. An entry of such a name would take their place, so they are names that no state has. */
+    private static final Set<String> SELECTORS = Set.of("nameOfTheLease", "numberOfThePartition");
 
     private final List<LeaderLifecycle> lifecycles;
+    private final List<Partitions> partitioned;
 
-    LeaseStateEndpoint(List<LeaderLifecycle> lifecycles) {
+    LeaseStateEndpoint(List<LeaderLifecycle> lifecycles, List<Partitions> partitioned) {
         this.lifecycles = lifecycles;
+        this.partitioned = partitioned;
     }
 
     /** The state as it is in one term. */
@@ -64,7 +72,7 @@ final class LeaseStateEndpoint {
     @ReadOperation
     WebEndpointResponse<?> read(@Selector String nameOfTheLease) {
         LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
-        return lease == null ? Answer.unknown(nameOfTheLease) : ask(lease, state -> new TreeMap<>(state.entries()));
+        return lease == null ? withoutLeader(nameOfTheLease) : ask(lease, state -> new TreeMap<>(state.entries()));
     }
 
     /** Replaces all entries, which ends the term. Waits for the next leader, and returns the entries that it begins with. */
@@ -72,7 +80,7 @@ final class LeaseStateEndpoint {
     WebEndpointResponse<?> write(@Selector String nameOfTheLease, Posted posted) throws InterruptedException {
         LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
         if (lease == null) {
-            return Answer.unknown(nameOfTheLease);
+            return withoutLeader(nameOfTheLease);
         }
         Lease term = lease.current().orElse(null);
         if (term == null) {
@@ -92,6 +100,81 @@ final class LeaseStateEndpoint {
         }
         String unused = LeaseEndpoint.awaitSuccessor(lease, term.epoch());
         return new WebEndpointResponse<>(new TreeMap<>(posted.entries()));
+    }
+
+    /** The checkpoints of a partition as they are in the store, whichever instance has it. */
+    @ReadOperation
+    WebEndpointResponse<?> readPartition(@Selector String nameOfTheLease, @Selector String numberOfThePartition) {
+        return onPartition(
+                nameOfTheLease,
+                numberOfThePartition,
+                (partitions, number) -> new WebEndpointResponse<>(new TreeMap<>(partitions.checkpoints(number))));
+    }
+
+    /** Replaces all checkpoints of a partition that this instance has, and restarts its work. */
+    @WriteOperation
+    WebEndpointResponse<?> writePartition(
+            @Selector String nameOfTheLease, @Selector String numberOfThePartition, Posted posted) {
+        return onPartition(
+                nameOfTheLease,
+                numberOfThePartition,
+                (partitions, number) -> posted.entries().isEmpty()
+                        ? Answer.refused(
+                                WebEndpointResponse.STATUS_BAD_REQUEST,
+                                "Nothing was posted, so the checkpoints are left as they are. To remove all, send DELETE")
+                        : replace(partitions, number, posted.entries()));
+    }
+
+    /** Removes all checkpoints of a partition that this instance has, and restarts its work. */
+    @DeleteOperation
+    WebEndpointResponse<?> clearPartition(@Selector String nameOfTheLease, @Selector String numberOfThePartition) {
+        return onPartition(
+                nameOfTheLease, numberOfThePartition, (partitions, number) -> replace(partitions, number, Map.of()));
+    }
+
+    private static WebEndpointResponse<?> replace(Partitions partitions, int number, Map<String, String> entries) {
+        partitions.replaceCheckpoints(number, entries);
+        return new WebEndpointResponse<>(new TreeMap<>(entries));
+    }
+
+    private WebEndpointResponse<?> onPartition(
+            String name, String number, BiFunction<Partitions, Integer, WebEndpointResponse<?>> operation) {
+        Partitions partitions = partitionsOf(name);
+        if (partitions == null) {
+            return Answer.refused(
+                    WebEndpointResponse.STATUS_NOT_FOUND, "There is no lease " + name + " with partitions");
+        }
+        int total = partitions.status().total();
+        if (!number.matches("[0-9]{1,9}") || Integer.parseInt(number) >= total) {
+            return Answer.refused(
+                    WebEndpointResponse.STATUS_NOT_FOUND,
+                    name + " has no partition " + number + ". Choose a number from 0 to " + (total - 1));
+        }
+        try {
+            return operation.apply(partitions, Integer.parseInt(number));
+        } catch (NotHolderException | StateFenceException e) {
+            return Answer.conflict(String.valueOf(e.getMessage()));
+        } catch (StateStoreException | IllegalArgumentException e) {
+            return failed(e);
+        } catch (IllegalStateException e) {
+            // The instance is starting or stopping, so the request itself is fine.
+            return Answer.refused(WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private @Nullable Partitions partitionsOf(String name) {
+        return partitioned.stream()
+                .filter(partitions -> partitions.name().equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private WebEndpointResponse<Answer> withoutLeader(String name) {
+        return partitionsOf(name) == null
+                ? Answer.unknown(name)
+                : Answer.refused(
+                        WebEndpointResponse.STATUS_NOT_FOUND,
+                        "The lease " + name + " has partitions. Add the number of one to the path");
     }
 
     private static WebEndpointResponse<?> ask(LeaderLease lease, Function<LeaderState, ?> question) {
@@ -121,7 +204,7 @@ final class LeaseStateEndpoint {
                 }
                 posted.put(key, text);
             });
-            posted.remove(SELECTOR);
+            posted.keySet().removeAll(SELECTORS);
             SecurityContext security = Objects.requireNonNull(context.resolveArgument(SecurityContext.class));
             return invoker.invoke(new InvocationContext(
                     security,

@@ -1,11 +1,12 @@
 package io.leasehold.spring.endpoint;
 
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.internal.ProblemGroup;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A partitioned lease as this instance sees it: its {@link Partitions.Status} and its unconfirmed renewals. */
+/** A partitioned lease as this instance sees it: its {@link Partitions.Status}, its problems and its unconfirmed renewals. */
 record PartitionsView(
         int total,
         int held,
@@ -14,6 +15,8 @@ record PartitionsView(
         long moved,
         Map<String, List<Integer>> instances,
         @Nullable String failure,
+        @Nullable String stateFailure,
+        List<ProblemGroup> problems,
         long unconfirmedRenewals,
         long unconfirmedStreak) {
 
@@ -27,6 +30,8 @@ record PartitionsView(
                 status.moved(),
                 status.instances(),
                 status.failure(),
+                partitions.stateFailure().orElse(null),
+                ProblemGroup.of(partitions.problems()),
                 partitions.unverifiedRenews(),
                 partitions.unverifiedStreak());
     }

@@ -141,8 +141,16 @@ function article(lease, now) {
 
 const some = (count, what) => `${count} ${what}${count === 1 ? '' : 's'}`;
 
+/** The partitions that have one kind of problem on this instance. */
+function problem({kind, count, partitions, descriptions}) {
+  const more = count > partitions.length ? ` and ${count - partitions.length} more` : '';
+  return el('p', 'note',
+    el('b', '', `Partition${count === 1 ? '' : 's'} ${partitions.join(', ')}${more}: ${kind.replaceAll('_', ' ')}`),
+    ...descriptions.flatMap(description => [el('br', ''), description]));
+}
+
 /** Who works on which partitions. */
-function shares(name, {total, held, share, free, moved, failure, instances, ...counts}) {
+function shares(name, {total, held, share, free, moved, failure, stateFailure, problems, instances, ...counts}) {
   const all = Object.entries(instances);
   const strip = el('div', 'strip', ...all.map(([id, numbers]) => {
     const part = of(id, el('span', '', el('b', '', short(id), el('small', '', some(numbers.length, 'partition')))));
@@ -159,11 +167,12 @@ function shares(name, {total, held, share, free, moved, failure, instances, ...c
   return el('article', '',
     el('h2', free === total ? 'bad' : '', free === total ? 'Nobody works on ' : '', el('b', '', name)),
     el('p', 'since', `${some(total, 'partition')} on ${some(all.length, 'instance')}`),
-    ...failure ? [el('p', 'note', failure)] : [],
+    ...[...new Set([stateFailure, failure])].filter(Boolean).map(text => el('p', 'note', text)),
+    ...problems.map(problem),
     strip,
     el('section', 'facts',
       fact('This instance', `works on ${held}`, `Its share is ${share}`),
-      fact('Partitions without an instance', String(free), free ? 'They are taken over soon' : '', free),
+      fact('Partitions without an instance', String(free), free && !stateFailure && !problems.length ? 'They are taken over soon' : '', free),
       fact('Partitions given away', String(moved), 'By this instance, since its start'),
       renewals(counts)),
     el('ul', 'terms shares', ...all.map(([id, numbers]) => el('li', '',
