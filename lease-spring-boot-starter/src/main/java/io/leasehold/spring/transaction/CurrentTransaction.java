@@ -63,7 +63,8 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
             if (isJta() || transaction.getClass().getName().startsWith("org.springframework.orm.")) {
                 status.flush();
             }
-            // Partitions share a row. Writes go before fences, because upgrading a shared lock can deadlock.
+            // Partitions without records share a row. Writes go before fences, because upgrading a shared lock can
+            // deadlock.
             commits.sort(Comparator.comparing(JoinedCommit::isOnlyFence));
             commits.forEach(JoinedCommit::write);
             // Each context that shares the manager calls this.

@@ -45,7 +45,7 @@ class FencingOnServersTest {
                 "com.arjuna.ats.internal.arjuna.utils.UuidProcessId");
     }
 
-    private static String newDatabase(Database server) throws SQLException {
+    static String newDatabase(Database server) throws SQLException {
         String name = "orders_" + UUID.randomUUID().toString().substring(0, 8);
         new JdbcTemplate(new DriverManagerDataSource(server.url())).execute("create database " + name);
         return server.url().replaceFirst("/\\w+\\?", "/" + name + "?");
