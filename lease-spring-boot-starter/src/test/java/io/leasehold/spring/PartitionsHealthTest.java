@@ -117,11 +117,12 @@ class PartitionsHealthTest {
 
     /** Leaves a record for each partition, and assignments that say so. */
     private JdbcTemplate runOnce() {
-        for (int run = 0; run < 2; run++) {
-            try (PartitionedApplication application = start()) {
-                application.awaitHeld(2);
-                application.partitions().forEach(partition -> partition.state().commit("last", "1"));
-            }
+        try (PartitionedApplication application = start()) {
+            application.awaitHeld(2);
+            application.partitions().forEach(partition -> partition.state().commit("last", "1"));
+            await().untilAsserted(() -> assertThat(
+                            application.jdbc().queryForList("select entries from lease_state", String.class))
+                    .anyMatch(entries -> entries.matches("(?s).* record\".* record\".*")));
         }
         return new JdbcTemplate(new DriverManagerDataSource(database));
     }
