@@ -4,27 +4,44 @@ import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Commits the epoch of each partition that it gets, and writes the epoch that it found there to the journal. */
 final class PartitionWork implements Partitions.Handler {
     private final Path journal;
     private final Set<Integer> working = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger begins = new AtomicInteger();
     private final Partitions partitions;
 
-    PartitionWork(StoreClient client, String holder, Path journal) {
+    PartitionWork(StoreClient client, String holder, int count, Path journal) {
         this.journal = journal;
-        this.partitions = Shards.start(client, holder, this);
+        this.partitions = Shards.create(client, holder, count, this);
+    }
+
+    /** Earlier releases can't postpone records. */
+    void start(boolean postponesRecords) {
+        if (postponesRecords) {
+            partitions.postponeRecords();
+        }
+        partitions.start();
     }
 
     @Override
     public void begin(Partition partition) {
         String found = partition.state().get("epoch").orElse("0");
         ReleaseProgram.append(journal, partition.number() + " after " + found + " begins " + partition.epoch());
+        begins.incrementAndGet();
+        String epoch = Long.toString(partition.epoch());
+        // Only the first worker writes the second entry, so it shows whether the checkpoints move whole.
         partition
                 .state()
-                .commit(Map.of("epoch", Long.toString(partition.epoch()), "größe", "注文 " + partition.number()));
+                .commit(
+                        found.equals("0")
+                                ? Map.of("epoch", epoch, "größe", "注文 " + partition.number())
+                                : Map.of("epoch", epoch));
         working.add(partition.number());
     }
 
@@ -36,6 +53,19 @@ final class PartitionWork implements Partitions.Handler {
 
     int count() {
         return working.size();
+    }
+
+    int begins() {
+        return begins.get();
+    }
+
+    /** Empty if there is none. */
+    String failure() {
+        return Objects.toString(partitions.status().failure(), "");
+    }
+
+    Map<String, String> checkpoints(int partition) {
+        return partitions.checkpoints(partition);
     }
 
     void close() {

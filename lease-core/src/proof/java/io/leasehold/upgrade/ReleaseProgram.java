@@ -70,7 +70,8 @@ final class ReleaseProgram implements LeaseListener {
     private Object run(String[] words) throws Exception {
         switch (words[0]) {
             case "start" -> start(Duration.parse(words[1]));
-            case "share" -> partitions = new PartitionWork(client, holder, journal);
+            case "share" -> share(words.length > 1 ? Integer.parseInt(words[1]) : Fixture.PARTITIONS, false);
+            case "share-without-records" -> share(Fixture.PARTITIONS, true);
             case "commit" -> requireNonNull(term).state().commit(words[1], words[2]);
             case "late-write" -> writeLate();
             case "stop" -> stop();
@@ -96,6 +97,8 @@ final class ReleaseProgram implements LeaseListener {
             case "entries" -> requireNonNull(last).state().entries();
             case "polls" -> polls.get();
             case "partitions" -> requireNonNull(partitions).count();
+            case "partition-begins" -> requireNonNull(partitions).begins();
+            case "partition-failure" -> requireNonNull(partitions).failure();
             default -> throw new IllegalArgumentException(name);
         };
     }
@@ -108,6 +111,11 @@ final class ReleaseProgram implements LeaseListener {
                 observed(StateStore.class, stores.state()));
         lease.addListener(this);
         lease.start();
+    }
+
+    private void share(int count, boolean postponesRecords) {
+        partitions = new PartitionWork(client, holder, count, journal);
+        partitions.start(postponesRecords);
     }
 
     private void stop() {

@@ -244,35 +244,24 @@ class RollingUpgradeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"file", "postgresql", "redis"})
-    void partitionsMoveBothWays(String store) throws Exception {
+    void partitionsMoveBothWaysWhileRecordsArePostponed(String store) throws Exception {
         ReleaseProcess old = install(Release.FORMAT_2, store);
         ReleaseProcess current = connect(null);
         old.ask("share");
         old.awaitPartitions(Fixture.PARTITIONS);
 
+        current.ask("share-without-records");
         movePartitions(old, current);
+        old.ask("share");
         movePartitions(current, old);
         old.ask("stop");
 
         for (int number = 0; number < Fixture.PARTITIONS; number++) {
-            String prefix = number + " ";
-            List<String> lines = Files.readAllLines(journal).stream()
-                    .filter(line -> line.startsWith(prefix))
-                    .toList();
-            assertThat(lines).hasSizeGreaterThanOrEqualTo(6);
-            long previous = 0;
-            for (int i = 0; i < lines.size(); i += 2) {
-                long epoch = Long.parseLong(lines.get(i).replaceFirst(".* ", ""));
-                assertThat(lines.subList(i, i + 2))
-                        .containsExactly(prefix + "after " + previous + " begins " + epoch, prefix + "ends " + epoch);
-                assertThat(epoch).isGreaterThan(previous);
-                previous = epoch;
-            }
+            assertThat(new PartitionJournal(journal).epochs(number)).hasSizeGreaterThanOrEqualTo(3);
         }
     }
 
     private static void movePartitions(ReleaseProcess from, ReleaseProcess to) {
-        to.ask("share");
         to.awaitPartitions(Fixture.PARTITIONS / 2);
         from.ask("stop");
         to.awaitPartitions(Fixture.PARTITIONS);

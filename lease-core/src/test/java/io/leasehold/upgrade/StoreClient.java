@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /** Opens the stores at the address of a {@link Storage}. Also runs on the jars of earlier releases. */
 class StoreClient implements AutoCloseable {
@@ -30,6 +31,7 @@ class StoreClient implements AutoCloseable {
 
     final String address;
     private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
+    private @Nullable RedisStores redis;
 
     StoreClient(String address) {
         this.address = address;
@@ -49,9 +51,7 @@ class StoreClient implements AutoCloseable {
             return new Pair(own(stores.lease(name)), stores.state(name));
         }
         if (address.startsWith("redis:")) {
-            RedisStores stores = own(RedisStores.to(
-                    RedisURI.create(address),
-                    new RedisStores.Options(RedisStores.Options.DEFAULTS.keyPrefix(), TIMEOUT)));
+            RedisStores stores = redis();
             return new Pair(stores.lease(name), stores.state(name));
         }
         if (address.startsWith("http:")) {
@@ -63,6 +63,16 @@ class StoreClient implements AutoCloseable {
         return new Pair(
                 FileStores.lease(path, name, FileStores.Options.DEFAULTS),
                 FileStores.state(path.resolve("state"), name, FileStores.Options.DEFAULTS));
+    }
+
+    /** One client serves all names, because the search for member leases opens dozens. */
+    private synchronized RedisStores redis() {
+        if (redis == null || !resources.contains(redis)) {
+            redis = own(RedisStores.to(
+                    RedisURI.create(address),
+                    new RedisStores.Options(RedisStores.Options.DEFAULTS.keyPrefix(), TIMEOUT)));
+        }
+        return redis;
     }
 
     final DataSource pool() {
