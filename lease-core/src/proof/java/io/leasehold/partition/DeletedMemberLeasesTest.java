@@ -71,7 +71,8 @@ class DeletedMemberLeasesTest {
         }
     }
 
-    private static void replaceAllAndDelete(Deployment deployment, SharedStore.Editable store, boolean withStates) throws Exception {
+    private static void replaceAllAndDelete(Deployment deployment, SharedStore.Editable store, boolean withStates)
+            throws Exception {
         List<RunningInstance> replaced = deployment.start(3);
         deployment.awaitBalance();
         deployment.start(3);

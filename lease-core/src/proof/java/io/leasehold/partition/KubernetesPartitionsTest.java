@@ -29,9 +29,7 @@ class KubernetesPartitionsTest {
 
     @Test
     void instancesComeAndGoWithARoleThatNamesTheMemberLeases(@TempDir Path directory) throws Exception {
-        // The test server isn't visible outside its package.
-        try (AutoCloseable server = (AutoCloseable)
-                ReflectionSupport.newInstance(Class.forName("io.leasehold.kubernetes.ApiServer"), directory)) {
+        try (AutoCloseable server = startServer(directory)) {
             KubernetesClient application = client(server, "application");
             grantRole(client(server, "admin"), application);
 
@@ -48,6 +46,13 @@ class KubernetesPartitionsTest {
                         .allMatch(instance -> instance.partitions().status().failure() == null));
             }
         }
+    }
+
+    /** The class isn't visible outside its package. */
+    private static AutoCloseable startServer(Path directory) throws ReflectiveOperationException {
+        var constructor = Class.forName("io.leasehold.kubernetes.ApiServer").getDeclaredConstructor(Path.class);
+        constructor.setAccessible(true);
+        return (AutoCloseable) constructor.newInstance(directory);
     }
 
     private static KubernetesClient client(Object server, String user) throws NoSuchMethodException {

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.NotHolderException;
 import io.leasehold.partition.PartitionProblem.Kind;
+import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
 import java.sql.SQLException;
 import java.util.List;
@@ -15,8 +17,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import io.leasehold.NotHolderException;
-import io.leasehold.state.StateFenceException;
 
 /** Rows of the state table on PostgreSQL are deleted or edited by hand. */
 class LostCheckpointsTest {
@@ -112,7 +112,8 @@ class LostCheckpointsTest {
     void anEditByHandRefusesTheNextCommitAndRestartsTheWork(int step) throws Exception {
         Partition before = startAndEditRecord(step);
 
-        assertThatThrownBy(() -> before.state().commit("offset", "late")).isInstanceOfAny(StateFenceException.class, NotHolderException.class);
+        assertThatThrownBy(() -> before.state().commit("offset", "late"))
+                .isInstanceOfAny(StateFenceException.class, NotHolderException.class);
 
         awaitRestartWithEdit(before);
     }
