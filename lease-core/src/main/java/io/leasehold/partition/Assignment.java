@@ -7,8 +7,9 @@ import java.util.Locale;
  *
  * @param number higher than that of every earlier assignment of the partition; the epoch of its worker
  * @param member the number of the member lease that owns the partition
+ * @param opened the last epoch that is known to have opened the partition's record; 0 unless the layout is RECORD
  */
-record Assignment(long number, int member, Layout layout) {
+record Assignment(long number, int member, Layout layout, long opened) {
 
     /** Where the checkpoints are. A partition passes through these in order, and never goes back. */
     enum Layout {
@@ -17,28 +18,44 @@ record Assignment(long number, int member, Layout layout) {
         /** In the partition's record, unless that is missing or empty. Then they are still where they were. */
         MOVING,
         /** In the partition's record, which exists. */
-        RECORD;
-
-        Layout atLeast(Layout other) {
-            return compareTo(other) < 0 ? other : this;
-        }
+        RECORD
     }
 
     /** Applies to a partition that has no stored assignment. */
-    static final Assignment FIRST = new Assignment(0, 0, Layout.SHARED);
+    static final Assignment FIRST = new Assignment(0, 0, Layout.SHARED, 0);
 
     static Assignment parse(String text) {
-        String[] parts = text.split(" ", 3);
+        String[] parts = text.split(" ", 4);
         return new Assignment(
                 Long.parseLong(parts[0]),
                 MemberState.natural(parts[1]),
-                parts.length == 2 ? Layout.SHARED : Layout.valueOf(parts[2].toUpperCase(Locale.ROOT)));
+                parts.length == 2 ? Layout.SHARED : Layout.valueOf(parts[2].toUpperCase(Locale.ROOT)),
+ parts.length == 4 ? Long.parseLong(parts[3]) : 0);
     }
 
-    /** Releases without records can't parse the third word. They refuse the whole state, and so resume no old checkpoint. */
+    /** The assignment that follows this one. */
+    Assignment next(int owner) {
+        return new Assignment(number + 1, owner, layout, opened);
+    }
+
+    /** This assignment, in a layout with a record. */
+    Assignment withRecord() {
+        return layout == Layout.SHARED ? new Assignment(number, member, Layout.MOVING, 0) : this;
+    }
+
+    /** This assignment, once its owner has opened the record. */
+    Assignment confirmed() {
+        return new Assignment(number, member, Layout.RECORD, number);
+    }
+
+    /** Releases without records can't parse a third word. They refuse the whole state, and so resume no old checkpoint. */
     @Override
     public String toString() {
         return number + " " + member
-                + (layout == Layout.SHARED ? "" : " " + layout.name().toLowerCase(Locale.ROOT));
+                + switch (layout) {
+                    case SHARED -> "";
+                    case MOVING -> " moving";
+                    case RECORD -> " record " + opened;
+                };
     }
 }

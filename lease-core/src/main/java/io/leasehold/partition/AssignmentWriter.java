@@ -42,13 +42,13 @@ final class AssignmentWriter {
         taken.add(new OwnedPartition(setup, partition, next, term, checkpoints));
     }
 
-    /** Notes that a partition's record exists, so that its loss is noticed. */
+    /** Notes that a partition's record was opened, so that its loss is noticed. */
     void confirmRecord(OwnedPartition partition) {
-        Assignment confirmed = new Assignment(partition.epoch(), term.member(), Layout.RECORD);
+        Assignment current = partition.assignment();
         if (partition.stays()
-                && partition.layout() == Layout.RECORD
-                && !confirmed.equals(stored.assignments().get(partition.number()))) {
-            entries.put(MemberState.assignmentKey(partition.number()), confirmed.toString());
+                && partition.record() != null
+                && !current.equals(stored.assignments().get(partition.number()))) {
+            entries.put(MemberState.assignmentKey(partition.number()), current.toString());
             removeCheckpoints(partition.number());
         }
     }
@@ -112,7 +112,7 @@ final class AssignmentWriter {
     static void transfer(Term term, List<OwnedPartition> partitions, @Nullable Offer offer) {
         Map<String, String> transfers = new HashMap<>();
         for (OwnedPartition partition : partitions) {
-            Assignment next = new Assignment(partition.epoch() + 1, partition.receiver(), partition.layout());
+            Assignment next = partition.assignment().next(partition.receiver());
             transfers.put(MemberState.assignmentKey(partition.number()), next.toString());
         }
         term.pending().add(transfers);

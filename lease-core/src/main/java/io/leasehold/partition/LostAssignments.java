@@ -42,7 +42,7 @@ final class LostAssignments {
         Assignment before = highest[partition];
         if (assignment.number() > before.number()
                 || (assignment.number() == before.number()
-                        && assignment.layout().compareTo(before.layout()) > 0)) {
+                        && assignment.opened() > before.opened())) {
             highest[partition] = assignment;
         }
     }
@@ -70,8 +70,8 @@ final class LostAssignments {
         }
         long number = Math.max(Math.max(visible.number(), known.number()), loss == null ? 0 : loss.epoch);
         // A partition that has had a record never returns to older checkpoints.
-        Layout layout = known.layout() == Layout.RECORD ? Layout.RECORD : visible.layout();
-        return new Assignment(number + 1, visible.member(), layout);
+        Assignment basis = known.opened() > visible.opened() ? known : visible;
+ return new Assignment(number + 1, visible.member(), basis.layout(), basis.opened());
     }
 
     /** Thread-safe. */

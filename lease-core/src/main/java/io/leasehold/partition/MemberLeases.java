@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberLeases {
     /** A higher number in an assignment is damage, and is not followed. */
-    static final int MOST = 10_000;
+    static final int MOST_LEASES = 10_000;
 
     /** A free lease is released only after this many polls. By then, no other instance is its standby any more. */
     private static final int POLLS_BEFORE_RELEASE = 3;
@@ -74,7 +74,7 @@ final class MemberLeases {
 
     /** Counts all leases up to this one as used. Returns whether that is news. */
     boolean include(int member) {
-        if (member < used || member >= MOST || !openUpTo(member)) {
+        if (member < used || member >= MOST_LEASES || !openUpTo(member)) {
             return false;
         }
         used = member + 1;
@@ -174,17 +174,17 @@ final class MemberLeases {
             triedSinceNs.clear();
         }
         boolean needsOne =
-                own.isEmpty() && all.stream().noneMatch(lease -> !view.isFree(lease.number()) && isPromising(lease));
+                own.isEmpty() && all.stream().noneMatch(lease -> !view.isFree(lease.number()) && expectsClaim(lease));
         for (MemberLease lease : all) {
             int number = lease.number();
             if (!view.isFree(number)) {
                 freeSinceNs.remove(number);
                 contend(lease, false);
             } else if (own.contains(number)) {
-                releaseWhenKnown(lease);
+                releaseAfterDelay(lease);
             } else if (needsOne) {
                 contend(lease, false);
-                needsOne = !isPromising(lease);
+                needsOne = !expectsClaim(lease);
             } else {
                 lease.leave();
             }
@@ -192,13 +192,13 @@ final class MemberLeases {
     }
 
     /** The election may wait or refuse, for example after a deletion. So a vacant lease gets only one renew interval. */
-    private boolean isPromising(MemberLease lease) {
+    private boolean expectsClaim(MemberLease lease) {
         long nowNs = setup.nowNs();
         return lease.isClaimable()
                 && nowNs - triedSinceNs.computeIfAbsent(lease.number(), unused -> nowNs) < setup.intervalNs();
     }
 
-    private void releaseWhenKnown(MemberLease lease) {
+    private void releaseAfterDelay(MemberLease lease) {
         long nowNs = setup.nowNs();
         long sinceNs = freeSinceNs.computeIfAbsent(lease.number(), unused -> nowNs);
         if (nowNs - sinceNs >= POLLS_BEFORE_RELEASE * setup.pollNs()) {

@@ -7,6 +7,7 @@ import io.leasehold.partition.MemberLease.Term;
 import io.leasehold.partition.PartitionProblem.Kind;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,7 +25,9 @@ final class OwnedPartition {
     /** A stage moves only forward, except from ENDING back to RUNNING. The thread that enters a stage may make its call. */
     enum Stage {
         NEW,
-        OPENING,
+ /** Waits for a thread. */
+ QUEUED,
+ OPENING,
         BEGINNING,
         RUNNING,
         ENDING,
@@ -43,7 +46,10 @@ final class OwnedPartition {
     private final InFlight commits = new InFlight();
     private final InFlight running = new InFlight();
 
-    /** When each action that hasn't returned was requested. */
+    /** The classes of the actions that an executor hasn't finished. */
+ private final Set<Class<?>> submitted = ConcurrentHashMap.newKeySet();
+
+ /** When each running action began. */
     private final Map<Object, Long> actionsSinceNs = new ConcurrentHashMap<>();
 
     private final AtomicBoolean joinFailed = new AtomicBoolean();
@@ -82,8 +88,13 @@ final class OwnedPartition {
         return inherited;
     }
 
+    /** As it has to be stored now. */
+    Assignment assignment() {
+        return record != null ? assignment.confirmed() : assignment;
+    }
+
     Layout layout() {
-        return record != null ? Layout.RECORD : assignment.layout();
+        return assignment().layout();
     }
 
     /** Null in the shared layout, and until the record is open. */
@@ -145,13 +156,9 @@ final class OwnedPartition {
         ending = true;
     }
 
-    /** The record was opened by another instance, changed by hand, or can't be written. */
-    void surrender(SurrenderReason reason) {
-        if (reason == SurrenderReason.FENCED) {
-            revoked = true;
-        }
-        stop();
-        setup.requestPoll().run();
+    /** Another instance has fenced the record, so {@link #isHeld()} is false at once. */
+    void revoke() {
+        revoked = true;
     }
 
     /** Unlike other commits, one in a transaction doesn't restore a deleted record. */
@@ -195,43 +202,40 @@ final class OwnedPartition {
 
     /** Runs an action, unless the work has to stop. The partition doesn't move meanwhile. */
     void run(Consumer<Partition> action) {
+        Partition opened = partition;
+        if (opened == null || !running.tryBegin()) {
+            return;
+        }
         Object key = new Object();
-        actionsSinceNs.put(key, setup.nowNs());
-        run(key, action);
+        try {
+            actionsSinceNs.put(key, setup.nowNs());
+            if (!isEnding()) {
+                opened.fencedState().fenceAll(() -> action.accept(opened));
+            }
+        } finally {
+            actionsSinceNs.remove(key);
+            running.end();
+        }
     }
 
     /** Runs an action on an executor, unless the same one hasn't finished yet. */
     void submit(Executor executor, Consumer<Partition> action) {
-        Object key = action.getClass();
-        if (actionsSinceNs.putIfAbsent(key, setup.nowNs()) != null) {
+        if (!submitted.add(action.getClass())) {
             return;
         }
         try {
             executor.execute(() -> {
                 try {
-                    run(key, action);
+                    run(action);
                 } catch (RuntimeException e) {
                     LOG.warn("{}: an action of forEach has failed", this, e);
+                } finally {
+                    submitted.remove(action.getClass());
                 }
             });
         } catch (RuntimeException | Error e) {
-            actionsSinceNs.remove(key);
+            submitted.remove(action.getClass());
             throw e;
-        }
-    }
-
-    private void run(Object key, Consumer<Partition> action) {
-        Partition opened = partition;
-        boolean admitted = running.tryBegin();
-        try {
-            if (admitted && opened != null && !isEnding()) {
-                opened.fencedState().fenceAll(() -> action.accept(opened));
-            }
-        } finally {
-            actionsSinceNs.remove(key);
-            if (admitted) {
-                running.end();
-            }
         }
     }
 

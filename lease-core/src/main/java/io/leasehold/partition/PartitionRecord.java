@@ -9,14 +9,23 @@ import io.leasehold.state.Transactions.TermState;
 import io.leasehold.store.StateVersion;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.HashSet;
+import java.util.function.Consumer;
+import io.leasehold.SurrenderReason;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The open state of one partition, apart from the states of the member leases. It is fenced by the partition's epoch. */
-record PartitionRecord(StateStore store, StateSession session, TermState state) {
+record PartitionRecord(StateStore store, TermState state) {
     static final String LOST = "The record with the checkpoints is missing. Restore it from a backup, or replace the"
             + " checkpoints to accept the loss.";
 
-    /** Keeps a record from being empty again, so that its old checkpoints are copied only once. */
-    private static final String COPIED = "copied";
+    /** Every record in use has this entry, so an empty one is new or has lost its checkpoints. */
+    private static final String IN_USE = "in-use";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     /** The record has an epoch that no visible assignment explains. */
     static final class AheadException extends StateStoreException {
@@ -30,7 +39,7 @@ record PartitionRecord(StateStore store, StateSession session, TermState state) 
         }
     }
 
-    /** The record is missing, although the assignment says that it exists. */
+    /** The record is missing or empty, although the assignment says that it exists. */
     static final class LostException extends StateStoreException {
         private static final long serialVersionUID = 1L;
 
@@ -43,46 +52,59 @@ record PartitionRecord(StateStore store, StateSession session, TermState state) 
      * Fences all earlier workers, and copies the checkpoints of the shared layout if that hasn't happened yet.
      *
      * @param name the name of the partitions
-     * @param mayBeMissing whether the caller is about to replace the checkpoints
+     * @param replacement the new checkpoints; null to keep the stored ones
      */
-    static PartitionRecord open(String name, StateStore store, OwnedPartition owned, boolean mayBeMissing) {
+    static PartitionRecord open(
+            String name,
+            StateStore store,
+            OwnedPartition owned,
+            @Nullable Map<String, String> replacement,
+            Consumer<SurrenderReason> onSurrender) {
         StateHead head = store.head();
         if (head.epoch() >= owned.epoch()) {
             throw new AheadException(store.location(), head.epoch());
         }
-        if (head.epoch() == 0 && owned.layout() == Layout.RECORD && !mayBeMissing) {
+        boolean hasToExist = owned.layout() == Layout.RECORD && replacement == null;
+        // Opening would create the record, which would be in the way of its backup.
+        if (hasToExist && head.epoch() == 0) {
             throw new LostException();
         }
         MemberLease.Term term = owned.term();
         StateSession session = store.open(owned.epoch(), name + "-" + term.member() + "/" + term.epoch(), name);
-        if (session.entries().isEmpty() && owned.layout() == Layout.MOVING) {
-            copy(owned, session);
+        if (hasToExist && session.entries().isEmpty()) {
+            throw new LostException();
         }
-        return new PartitionRecord(
-                store, session, term.stateIn(owned.toString(), owned.epoch(), session, owned::surrender));
+        if (hasToExist && head.epoch() < owned.assignment().opened()) {
+            LOG.warn(
+                    "{}: its record is back at epoch {}, though epoch {} had opened it. The work resumes from these"
+                            + " older checkpoints",
+                    owned,
+                    head.epoch(),
+                    owned.assignment().opened());
+        }
+        TermState state = term.stateIn(owned.toString(), owned.epoch(), session, onSurrender);
+        if (replacement != null) {
+            fill(state, PartitionState.prefixed(replacement, owned.number()));
+        } else if (session.entries().isEmpty()) {
+            fill(state, owned.inherited());
+        }
+        return new PartitionRecord(store, state);
     }
 
-    private static void copy(OwnedPartition owned, StateSession session) {
-        Map<String, String> entries = new HashMap<>(owned.inherited());
-        if (!entries.isEmpty()) {
-            entries.put(COPIED, "");
-            session.write(entries);
-        }
-    }
-
-    /** Reads the record, and returns whether it still has the last acknowledged write. */
-    boolean isIntact() {
-        StateVersion written = session.version();
-        StateHead head = store.head();
-        return head.epoch() == written.epoch() && head.newest().compareTo(written) >= 0;
+    private static void fill(TermState state, Map<String, String> checkpoints) {
+        Map<String, String> entries = new HashMap<>(checkpoints);
+        entries.put(IN_USE, "");
+        Set<String> removals = new HashSet<>(state.acknowledged().keySet());
+        removals.removeAll(entries.keySet());
+        state.commitAlone(entries, removals);
     }
 
     /** The entries that the next worker would find. */
     static Map<String, String> read(StateStore store, Layout layout, Map<String, String> shared) {
-        if (layout == Layout.RECORD && store.head().epoch() == 0) {
+        Map<String, String> entries = store.snapshot();
+        if (entries.isEmpty() && layout == Layout.RECORD) {
             throw new LostException();
         }
-        Map<String, String> entries = store.snapshot();
-        return entries.isEmpty() && layout == Layout.MOVING ? shared : entries;
+        return entries.isEmpty() ? shared : entries;
     }
 }

@@ -6,6 +6,8 @@ import io.leasehold.partition.MemberLease.Term;
 import io.leasehold.partition.OwnedPartition.Stage;
 import java.util.Collection;
 import java.util.List;
+import io.leasehold.SurrenderReason;
+import io.leasehold.state.StateStore;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -35,7 +37,7 @@ final class PartitionRunner {
     private final Setup setup;
     private final MemberStore store;
     private final StartFailures failures;
-    private final LostAssignments lost;
+    private final LostAssignments lostAssignments;
     private final Replacements replacements;
     private final Executor opener;
 
@@ -45,11 +47,11 @@ final class PartitionRunner {
     private final Set<Term> slowEnds = ConcurrentHashMap.newKeySet();
 
     PartitionRunner(
-            Setup setup, MemberStore store, StartFailures failures, LostAssignments lost, Replacements replacements) {
+            Setup setup, MemberStore store, StartFailures failures, LostAssignments lostAssignments, Replacements replacements) {
         this.setup = setup;
         this.store = store;
         this.failures = failures;
-        this.lost = lost;
+        this.lostAssignments = lostAssignments;
         this.replacements = replacements;
         this.opener = new LimitedExecutor(setup.workers(), OPENS_AT_ONCE);
     }
@@ -97,34 +99,58 @@ final class PartitionRunner {
     void reconcile(OwnedPartition partition) {
         if (partition.isEnding()) {
             stop(partition);
-        } else if (partition.advance(Stage.NEW, Stage.OPENING)) {
+        } else if (partition.advance(Stage.NEW, Stage.QUEUED)) {
             Executor executor = partition.layout() == Layout.SHARED ? setup.workers() : opener;
-            execute(executor, () -> open(partition), partition, Stage.OPENING, Stage.NEW);
+            execute(executor, () -> open(partition), partition, Stage.QUEUED, Stage.NEW);
         }
     }
 
     private void open(OwnedPartition partition) {
-        if (partition.isEnding()) {
+        if (partition.isEnding() || !partition.advance(Stage.QUEUED, Stage.OPENING)) {
             return;
         }
         Replacements.Request replacement = replacements.take(partition.number());
         try {
-            Partition opened = partition.opened(
-                    partition.layout() == Layout.SHARED
-                            ? null
-                            : PartitionRecord.open(
-                                    setup.name(), store.record(partition.number()), partition, replacement != null));
+            Partition opened = openState(partition, replacement == null ? null : replacement.entries());
             if (replacement != null) {
-                opened.fencedState().replace(replacement.entries());
                 replacement.done().complete(null);
             }
             setup.workers().execute(() -> begin(partition, opened));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             if (replacement != null) {
                 replacement.done().completeExceptionally(e);
             }
             startFailed(partition, e);
         }
+    }
+
+    private Partition openState(OwnedPartition partition, @Nullable Map<String, String> replacement) {
+        if (partition.layout() != Layout.SHARED) {
+            StateStore record = store.record(partition.number());
+            return partition.opened(PartitionRecord.open(
+                    setup.name(), record, partition, replacement, reason -> surrendered(partition, reason)));
+        }
+        Partition opened = partition.opened(null);
+        if (replacement != null) {
+            opened.fencedState().replace(replacement);
+        }
+        return opened;
+    }
+
+    /** The record was opened by another instance, was changed by hand, or can't be written. */
+    private void surrendered(OwnedPartition partition, SurrenderReason reason) {
+        boolean isNews = !partition.isEnding();
+        if (reason == SurrenderReason.FENCED) {
+            partition.revoke();
+        }
+        partition.stop();
+        if (isNews) {
+            LOG.warn("{}: the work stops ({}), and begins again from the stored checkpoints", partition, reason);
+        }
+        if (isNews && reason == SurrenderReason.STATE_UNAVAILABLE) {
+            failures.commitsFail(partition.number());
+        }
+        setup.requestPoll().run();
     }
 
     private void begin(OwnedPartition partition, Partition opened) {
@@ -148,7 +174,7 @@ final class PartitionRunner {
             if (partition.isEnding()) {
                 LOG.debug("{}: the work was stopped while it began", partition, cause);
             } else if (cause instanceof PartitionRecord.AheadException ahead) {
-                lost.recordIsAhead(partition, ahead.epoch);
+                lostAssignments.recordIsAhead(partition, ahead.epoch);
             } else {
                 failures.failed(partition, cause);
             }
@@ -158,7 +184,7 @@ final class PartitionRunner {
     }
 
     private void stop(OwnedPartition partition) {
-        if (partition.advance(Stage.NEW, Stage.ENDING) || partition.advance(Stage.OPENING, Stage.ENDING)) {
+        if (partition.advance(Stage.NEW, Stage.ENDING) || partition.advance(Stage.QUEUED, Stage.ENDING) || partition.advance(Stage.OPENING, Stage.ENDING)) {
             // The handler hasn't been called, and never will be.
             partition.seal();
             partition.advance(Stage.ENDING, Stage.STOPPED);
@@ -231,7 +257,7 @@ final class PartitionRunner {
     }
 
     /** The stopped partitions that would have to wait for the other work of their term. */
-    List<OwnedPartition> heldBack() {
+    List<OwnedPartition> stoppedEarly() {
         return all().stream()
                 .filter(partition -> slowEnds.contains(partition.term()))
                 .filter(partition -> partition.is(Stage.STOPPED) && partition.stays())

@@ -157,6 +157,11 @@ final class PartitionState extends TransactionalState {
     }
 
     private Map<String, String> prefixed(Map<String, String> entries) {
+        return prefixed(entries, partition.number());
+    }
+
+    static Map<String, String> prefixed(Map<String, String> entries, int partition) {
+        String prefix = MemberState.prefix(partition);
         return entries.entrySet().stream()
                 .collect(Collectors.toMap(entry -> prefix + entry.getKey(), Map.Entry::getValue));
     }

@@ -10,6 +10,8 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
 import java.util.List;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -106,7 +108,8 @@ public final class Partitions implements AutoCloseable {
     private boolean wantsRecords = true;
     private Duration stuckAfter = Duration.ofMinutes(1);
     private boolean started;
-    private volatile @Nullable Poller poller;
+    private volatile int firstToSubmit;
+ private volatile @Nullable Poller poller;
     private volatile Renewals renewals = new Renewals(List.of(), 0);
 
     /**
@@ -339,10 +342,19 @@ public final class Partitions implements AutoCloseable {
      *
      * @param executor runs the actions; it must not discard any silently
      * @param action what to do; partitions that are to go away meanwhile are left out
-     * @throws java.util.concurrent.RejectedExecutionException if the executor refuses an action; the next call submits it again
+     * @throws java.util.concurrent.RejectedExecutionException if the executor refuses an action; the next call begins with
+     *     that partition
      */
     public void forEach(Executor executor, Consumer<Partition> action) {
-        held().forEach(partition -> partition.owned().submit(executor, action));
+        List<Partition> held = new ArrayList<>(held());
+        // Otherwise an executor with a short queue would never get the higher partitions.
+        int first = firstToSubmit;
+        held.sort(Comparator.comparing(partition -> partition.number() < first));
+        for (Partition partition : held) {
+            firstToSubmit = partition.number();
+            partition.owned().submit(executor, action);
+        }
+        firstToSubmit = first;
     }
 
     /**

@@ -57,18 +57,18 @@ final class Poller {
     }
 
     private boolean round() {
-        requested.set(false);
+ if (stopped) { return false; }
+ requested.set(false);
         try {
             rebalancer.poll();
             succeeded();
-        } catch (RuntimeException e) {
-            failed(e);
+        } catch (Throwable e) { failed(e);
         }
         log.update(rebalancer);
         if (!stopped && !requested.get()) {
             LockSupport.parkNanos(this, rebalancer.delayNs());
         }
-        return !stopped;
+        return true;
     }
 
     private void succeeded() {
@@ -79,7 +79,7 @@ final class Poller {
         failure = null;
     }
 
-    private void failed(RuntimeException cause) {
+    private void failed(Throwable cause) {
         LOG.debug("{}: the partitions could not be shared", setup.name(), cause);
         if (failures++ == 0) {
             failingSinceNs = setup.nowNs();
@@ -87,13 +87,12 @@ final class Poller {
         if (failures < POLLS_BEFORE_WARNING || setup.nowNs() - failingSinceNs < setup.pollNs()) {
             return;
         }
-        if (failure == null) {
-            LOG.warn(
+        String description = cause instanceof RuntimeException ? String.valueOf(cause.getMessage()) : cause.toString();
+ if (failure == null) { LOG.warn(
                     "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
-                    setup.name(),
-                    cause.getMessage());
+                    setup.name(), description);
         }
-        failure = String.valueOf(cause.getMessage());
+        failure = description;
     }
 
     /** Polls go on while the work stops, so that a partition that hangs doesn't hold back the others. */

@@ -44,7 +44,7 @@ final class Rebalancer implements MemberLease.Listener {
     private final Heartbeats heartbeats;
     private final MemberReader reader;
     private final StartFailures failures;
-    private final LostAssignments lost;
+    private final LostAssignments lostAssignments;
     private final Replacements replacements;
     private final PartitionRunner runner;
     private final TransferPlanner planner;
@@ -83,9 +83,9 @@ final class Rebalancer implements MemberLease.Listener {
         this.heartbeats = new Heartbeats(setup);
         this.reader = new MemberReader(setup, leases, heartbeats);
         this.failures = new StartFailures(setup);
-        this.lost = new LostAssignments(setup);
+        this.lostAssignments = new LostAssignments(setup);
         this.replacements = new Replacements(setup);
-        this.runner = new PartitionRunner(setup, store, failures, lost, replacements);
+        this.runner = new PartitionRunner(setup, store, failures, lostAssignments, replacements);
         this.planner = new TransferPlanner(setup, runner);
         this.verifier = new RecordVerifier(setup);
         this.overview = Overview.beforeFirstPoll(setup.count());
@@ -102,7 +102,7 @@ final class Rebalancer implements MemberLease.Listener {
                 newestSelf.get(),
                 leases.main(reading.terms()),
                 new ArrayList<>(reading.failures().values()));
-        lost.observe(poll.view(), poll.own());
+        lostAssignments.observe(poll.view(), poll.own());
         runner.all().forEach(partition -> stopIfOvertaken(partition, poll.view()));
         // 2. Begin nothing while another instance has another number of partitions.
         boolean countsAgree = checkCount(poll);
@@ -128,7 +128,7 @@ final class Rebalancer implements MemberLease.Listener {
             writer.announce(planner.plan(poll.view(), instances, self, usesRecords));
             poll.attempt(writer::commit);
         }
-        planner.planHeldBack(instances.all(), poll.member.id());
+        planner.planStoppedEarly(instances.all(), poll.member.id());
         // 5. Start and stop the work, and transfer the partitions that have stopped.
         restartForReplacements(poll, instances);
         runner.all().forEach(runner::reconcile);
@@ -202,10 +202,9 @@ final class Rebalancer implements MemberLease.Listener {
             // If this lease's state was deleted, an old transfer to it looks new until the later owner's state has been
             // read.
             boolean isOwnWrite = visible.number() > 0 && view.writerOf(partition) == term.member();
-            Assignment next = isOwnWrite || poll.reading.isCurrent() ? lost.next(partition, visible, poll.own()) : null;
+            Assignment next = isOwnWrite || poll.reading.isCurrent() ? lostAssignments.next(partition, visible, poll.own()) : null;
             if (next != null) {
-                Layout layout = usesRecords ? next.layout().atLeast(Layout.MOVING) : next.layout();
-                writer.take(partition, new Assignment(next.number(), next.member(), layout));
+                writer.take(partition, usesRecords ? next.withRecord() : next);
             }
         }
     }
@@ -333,7 +332,7 @@ final class Rebalancer implements MemberLease.Listener {
     List<PartitionProblem> problems() {
         Stream<PartitionProblem> ofWork =
                 runner.all().stream().map(OwnedPartition::problem).filter(Objects::nonNull);
-        return Stream.concat(ofWork, Stream.concat(failures.problems().stream(), lost.problems().stream()))
+        return Stream.concat(ofWork, Stream.concat(failures.problems().stream(), lostAssignments.problems().stream()))
                 .sorted(Comparator.comparingInt(PartitionProblem::partition))
                 .toList();
     }

@@ -3,6 +3,7 @@ package io.leasehold.partition;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -10,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores partition records that were deleted while their work runs. Reads one record per renew interval, whatever the number of
- * partitions, and those that a transaction has failed to write. If one is damaged, the others may be too, so all are written again. Used by the polling thread.
+ * Notices partition records that were deleted or edited while their work runs. Reads one record per renew interval, whatever the
+ * number of partitions, and those that a transaction has failed to write. If one is missing, the others may be too, so all are
+ * written again. Used by the polling thread.
  */
 final class RecordVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
@@ -47,7 +49,7 @@ final class RecordVerifier {
     private void verify(List<OwnedPartition> samples, List<OwnedPartition> open) {
         running.set(true);
         try {
-            if (samples.stream().anyMatch(RecordVerifier::isDamaged)) {
+            if (samples.stream().anyMatch(RecordVerifier::isMissing)) {
                 open.forEach(RecordVerifier::rewrite);
             }
         } catch (RuntimeException e) {
@@ -57,10 +59,14 @@ final class RecordVerifier {
         }
     }
 
-    /** A partition that has just moved has another epoch in its record, too. */
-    private static boolean isDamaged(OwnedPartition partition) {
-        PartitionRecord record = partition.record();
-        return record != null && !record.isIntact() && partition.isWorkedOn();
+    /** Also rewrites a record with other entries. The cause may be a running commit, and then the write changes nothing. */
+    private static boolean isMissing(OwnedPartition partition) {
+        PartitionRecord record = Objects.requireNonNull(partition.record());
+        Map<String, String> stored = record.store().snapshot();
+        if (!stored.isEmpty() && !stored.equals(record.state().acknowledged())) {
+            rewrite(partition);
+        }
+        return stored.isEmpty();
     }
 
     /** A write restores a deleted record. It stops the work if the record has another epoch, or was changed by hand. */

@@ -21,12 +21,13 @@ final class StartFailures {
     private static final int ATTEMPTS = 3;
     private static final int LONGEST_BACK_OFF_INTERVALS = 12;
     private static final int REMEMBERED_BACK_OFFS = 3;
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+    private static final String HANDED_ON = ", so the partition goes to another instance if one accepts it.";
+ private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
-    /** @param lost whether the checkpoints are missing, so that no other instance could begin either */
-    private record Failure(int attempts, long atNs, String cause, boolean lost) {
+    private record Failure(int attempts, long atNs, Kind kind, String description) {
+        /** Without its checkpoints, a partition couldn't begin elsewhere either. */
         boolean isRefused() {
-            return attempts >= ATTEMPTS && !lost;
+            return attempts >= ATTEMPTS && kind != Kind.CHECKPOINTS_LOST;
         }
     }
 
@@ -48,18 +49,28 @@ final class StartFailures {
         Failure before = failures.get(partition.number());
         int attempts = before == null ? 1 : before.attempts + 1;
         boolean lost = cause instanceof PartitionRecord.LostException;
-        failures.put(partition.number(), new Failure(attempts, nowNs, Failures.describe(cause), lost));
+        failures.put(partition.number(), lost ? new Failure(attempts, nowNs, Kind.CHECKPOINTS_LOST, PartitionRecord.LOST)
+ : new Failure(attempts, nowNs, Kind.BEGIN_FAILS, "The work can't be started here" + HANDED_ON + " " + Failures.describe(cause)));
         if (attempts == ATTEMPTS) {
             refusedAtNs = nowNs;
             recovered = false;
         }
-        // Thousands of partitions can fail for one reason. ProblemLog names them.
+        // Thousands of partitions can fail for one reason. PartitionLog names them.
         if (attempts == 1 && !lost && (warnedAtNs == null || nowNs - warnedAtNs >= longestBackOffNs)) {
             warnedAtNs = nowNs;
             LOG.warn("{}: the work can't be started; retrying", partition, cause);
         } else {
             LOG.debug("{}: the work can't be started", partition, cause);
         }
+    }
+
+    /** Commits have already been retried for long, so the partition is refused at once. */
+    synchronized void commitsFail(int partition) {
+        refusedAtNs = setup.nowNs();
+        recovered = false;
+        failures.put(
+                partition,
+                new Failure(ATTEMPTS, refusedAtNs, Kind.COMMITS_FAIL, "The checkpoints can't be written here" + HANDED_ON));
     }
 
     synchronized void succeeded(int partition) {
@@ -110,18 +121,8 @@ final class StartFailures {
 
     synchronized List<PartitionProblem> problems() {
         return failures.entrySet().stream()
-                .filter(entry -> entry.getValue().lost || entry.getValue().isRefused())
-                .map(entry -> problem(entry.getKey(), entry.getValue()))
+                .filter(entry -> entry.getValue().isRefused() || entry.getValue().kind == Kind.CHECKPOINTS_LOST)
+                .map(entry -> new PartitionProblem(entry.getKey(), entry.getValue().kind, entry.getValue().description))
                 .toList();
-    }
-
-    private static PartitionProblem problem(int partition, Failure failure) {
-        return failure.lost
-                ? new PartitionProblem(partition, Kind.CHECKPOINTS_LOST, PartitionRecord.LOST)
-                : new PartitionProblem(
-                        partition,
-                        Kind.BEGIN_FAILS,
-                        "The work can't be started here, so it goes to another instance if one accepts it. "
-                                + failure.cause);
     }
 }

@@ -29,7 +29,7 @@ final class TransferPlanner {
         NOT_BEGUN,
         IN_EXTRA_LEASE,
         RUNNING,
-        STAYS
+        UNMOVABLE
     }
 
     private final Setup setup;
@@ -91,9 +91,9 @@ final class TransferPlanner {
             return Rank.REFUSED;
         }
         if (partition.isEnding() || partition.problem() != null) {
-            return Rank.STAYS;
+            return Rank.UNMOVABLE;
         }
-        if (partition.is(Stage.NEW) || partition.is(Stage.OPENING)) {
+        if (partition.is(Stage.NEW) || partition.is(Stage.QUEUED) || partition.is(Stage.OPENING)) {
             return Rank.NOT_BEGUN;
         }
         return partition.term().member() == self.lease() ? Rank.RUNNING : Rank.IN_EXTRA_LEASE;
@@ -111,9 +111,9 @@ final class TransferPlanner {
             return leaving;
         }
         List<OwnedPartition> candidates = ranks.keySet().stream()
-                .filter(partition -> ranks.get(partition) != Rank.STAYS)
+                .filter(partition -> ranks.get(partition) != Rank.UNMOVABLE)
                 .sorted(Comparator.<OwnedPartition, Rank>comparing(
-                                partition -> ranks.getOrDefault(partition, Rank.STAYS))
+                                partition -> ranks.getOrDefault(partition, Rank.UNMOVABLE))
                         .thenComparing(OwnedPartition::number, Comparator.reverseOrder()))
                 .toList();
         // A healthy partition doesn't leave in place of one that no receiver accepts.
@@ -172,12 +172,12 @@ final class TransferPlanner {
     }
 
     /** Spreads the stopped partitions of a term whose other work doesn't stop over the other instances. */
-    void planHeldBack(Collection<Instance> instances, String ownId) {
+    void planStoppedEarly(Collection<Instance> instances, String ownId) {
         List<Instance> others = new ArrayList<>(instances);
         others.removeIf(other -> !other.steady() || other.id().equals(ownId));
-        List<OwnedPartition> heldBack = others.isEmpty() ? List.of() : runner.heldBack();
-        for (int i = 0; i < heldBack.size(); i++) {
-            heldBack.get(i).transferTo(others.get(i % others.size()).lease());
+        List<OwnedPartition> stoppedEarly = others.isEmpty() ? List.of() : runner.stoppedEarly();
+        for (int i = 0; i < stoppedEarly.size(); i++) {
+            stoppedEarly.get(i).transferTo(others.get(i % others.size()).lease());
         }
     }
 }

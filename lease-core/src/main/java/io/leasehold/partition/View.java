@@ -14,7 +14,7 @@ final class View {
     private final Assignment[] newest;
     private final int[] writers;
     private final BitSet owners = new BitSet();
-    private final BitSet senders = new BitSet();
+    private final BitSet authors = new BitSet();
     private final Map<Integer, Map<String, Map<String, String>>> checkpoints = new HashMap<>();
 
     /** One more than the highest partition that was ever assigned. */
@@ -34,8 +34,8 @@ final class View {
             }
         }
         for (int partition = 0; partition < count; partition++) {
-            owners.set(Math.min(newest[partition].member(), MemberLeases.MOST));
-            senders.set(writers[partition]);
+            owners.set(Math.min(newest[partition].member(), MemberLeases.MOST_LEASES));
+            authors.set(writers[partition]);
         }
     }
 
@@ -91,7 +91,7 @@ final class View {
 
     /** Whether deleting the member's state would lose an assignment that counts, or an owner. */
     boolean isNeeded(int member) {
-        return owners.get(member) || senders.get(member);
+        return owners.get(member) || authors.get(member);
     }
 
     boolean isFree(int member) {

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.leasehold.QuietLog;
 import io.leasehold.partition.PartitionProblem.Kind;
 import java.util.List;
+import java.util.Objects;
+import io.leasehold.SurrenderReason;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -109,7 +111,21 @@ class FailingWorkTest {
     }
 
     @Test
-    void aPartitionThatCannotEndStaysAndTheOthersMove() {
+    void aPartitionWhoseCommitsKeepFailingGoesToAnotherInstance() {
+        World world = world(4, 2);
+        SimulatedInstance first = world.instances.get(0);
+        Partition failing = first.rebalancer.held().get(0);
+
+        Objects.requireNonNull(first.surrenders.get(failing.toString())).accept(SurrenderReason.STATE_UNAVAILABLE);
+        world.rounds(2 * World.INTERVAL);
+
+        assertThat(world.instances.get(1).held()).contains(failing.number());
+        assertThat(first.rebalancer.problems())
+                .extracting(PartitionProblem::partition, PartitionProblem::kind)
+                .containsExactly(tuple(failing.number(), Kind.COMMITS_FAIL));
+    }
+
+    @Test void aPartitionThatCannotEndStaysAndTheOthersMove() {
         World world = world(8, 1);
         SimulatedInstance first = world.instances.get(0);
         first.cannotEnd = partition -> partition == 7;

@@ -119,7 +119,7 @@ class LostDataTest {
     void theOwnerOfAPartitionIsTakenOverThoughItsLeaseWasDeleted() {
         World world = world(3, 1);
         stopAll(world);
-        world.member(0).edit(Map.of(MemberState.assignmentKey(2), "9 5 record"));
+        world.member(0).edit(Map.of(MemberState.assignmentKey(2), "9 5 record 1"));
 
         world.join(1);
         world.rounds(ENOUGH);
@@ -202,7 +202,39 @@ class LostDataTest {
     }
 
     @Test
-    void deletedRecordsAreWrittenAgainWithinARenewIntervalEvenWithoutCommits() {
+    void aReplacementThatFailsDoesNotAcceptTheLoss() {
+        World world = world(1, 1);
+        stopAll(world);
+        world.record(0).delete();
+        SimulatedInstance next = world.join(1);
+        world.rounds(ENOUGH);
+
+        world.record(0).refuses = entries -> !entries.isEmpty();
+        Replacements.Request request = next.rebalancer.replacements().submit(0, Map.of());
+        world.rounds(2);
+        world.record(0).refuses = entries -> false;
+        world.rounds(2 * ENOUGH);
+
+        assertThat(request.done()).isCompletedExceptionally();
+        assertThat(next.attempts).isZero();
+        assertThat(next.rebalancer.problems()).extracting(PartitionProblem::kind).containsExactly(Kind.CHECKPOINTS_LOST);
+    }
+
+    @Test
+    void anEditOfARecordRestartsWorkThatCommitsNothing() {
+        World world = world(1, 1);
+        SimulatedInstance instance = world.instances.get(0);
+        instance.isIdle = true;
+        Partition before = instance.rebalancer.held().get(0);
+
+        world.record(0).edit(Map.of("note", "by hand"));
+        world.rounds(ENOUGH);
+
+        assertThat(instance.rebalancer.held()).hasSize(1).doesNotContain(before);
+        assertThat(world.record(0).entries()).containsKey("note");
+    }
+
+    @Test void deletedRecordsAreWrittenAgainWithinARenewIntervalEvenWithoutCommits() {
         World world = world(20, 1);
         world.instances.get(0).isIdle = true;
 
@@ -248,12 +280,12 @@ class LostDataTest {
 
     @Test
     void workStopsIfAnotherInstanceHasALaterAssignment() {
-        requireStop(assignment -> new Assignment(assignment.number() + 50, 0, assignment.layout()));
+        requireStop(assignment -> new Assignment(assignment.number() + 50, 0, assignment.layout(), 0));
     }
 
     @Test
     void workStopsIfAnotherInstanceHasTheSameAssignment() {
-        requireStop(assignment -> new Assignment(assignment.number(), 0, assignment.layout()));
+        requireStop(assignment -> new Assignment(assignment.number(), 0, assignment.layout(), 0));
     }
 
     private static void requireStop(UnaryOperator<Assignment> forge) {

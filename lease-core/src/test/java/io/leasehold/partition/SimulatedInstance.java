@@ -8,6 +8,9 @@ import io.leasehold.state.Transactions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.HashMap;
+import java.util.function.Consumer;
+import io.leasehold.SurrenderReason;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
@@ -21,7 +24,11 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     final Rebalancer rebalancer;
     final boolean isOld;
     final List<SimulatedTerm> terms = new ArrayList<>();
-    private final World world;
+    
+/** By the name of a partition, what its record calls if it can't be written. */
+ final Map<String, Consumer<SurrenderReason>> surrenders = new HashMap<>();
+
+ private final World world;
     private final Set<Integer> contendsFor = new TreeSet<>();
     private final List<Runnable> tasks = new ArrayList<>();
     private boolean waits;

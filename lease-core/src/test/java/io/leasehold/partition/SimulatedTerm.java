@@ -71,7 +71,8 @@ final class SimulatedTerm implements MemberLease.Term {
 
     @Override
     public TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
-        return new State(record, onSurrender);
+        instance.surrenders.put(name, onSurrender);
+ return new State(record, onSurrender);
     }
 
     private final class State implements TermState {

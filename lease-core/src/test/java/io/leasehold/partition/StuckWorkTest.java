@@ -178,19 +178,37 @@ class StuckWorkTest {
     }
 
     @Test
-    void anActionThatTheExecutorRefusesIsSubmittedAgain() {
+    void anExecutorWithAShortQueueGetsEveryPartitionInTurn() {
         Partitions partitions = cluster.start();
         awaitHeld(partitions, COUNT);
+        List<Runnable> queue = new ArrayList<>();
         List<Partition> done = new ArrayList<>();
         Consumer<Partition> action = done::add;
-        Executor full = task -> {
-            throw new RejectedExecutionException();
+        Executor limited = task -> {
+            if (queue.size() == 2) {
+                throw new RejectedExecutionException();
+            }
+            queue.add(task);
         };
 
-        assertThatThrownBy(() -> partitions.forEach(full, action)).isInstanceOf(RejectedExecutionException.class);
-        partitions.forEach(Runnable::run, action);
+        for (int call = 0; call < COUNT / 2; call++) {
+            assertThatThrownBy(() -> partitions.forEach(limited, action)).isInstanceOf(RejectedExecutionException.class);
+            queue.forEach(Runnable::run);
+            queue.clear();
+        }
 
-        assertThat(done).hasSize(COUNT);
+        assertThat(done).isEqualTo(partitions.held());
+    }
+
+    @Test
+    void anErrorOfAPollIsReported() {
+        Partitions partitions = cluster.start(new Partitions.Handler() {}, each -> each.tellOthers(() -> {
+            throw new NoClassDefFoundError("missing");
+        }));
+
+        await().atMost(LONG).until(() -> partitions.status().failure() != null);
+
+        assertThat(partitions.status().failure()).contains("NoClassDefFoundError");
     }
 
     @Test
