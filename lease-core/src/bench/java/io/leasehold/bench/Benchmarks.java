@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs all measurements, or those that {@code -Dleasehold.bench.parts=handovers,kills,commits,leases,partitions} names, and prints one table. */
+/** Runs all measurements, or those that {@code -Dleasehold.bench.parts=handovers,kills} names, and prints one table. */
 final class Benchmarks {
     private Benchmarks() {}
 
@@ -33,6 +33,7 @@ final class Benchmarks {
             if (parts.contains("") || parts.contains("partitions")) {
                 new PartitionMoves(servers, table).measure();
             }
+            PartitionCosts.measure(parts, servers, table);
         }
         table.print();
         System.exit(0);

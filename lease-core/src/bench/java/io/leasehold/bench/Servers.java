@@ -73,7 +73,7 @@ final class Servers implements AutoCloseable {
     private String postgres(Path classes) throws Exception {
         EmbeddedPostgres server = EmbeddedPostgres.builder()
                 .setOverrideWorkingDirectory(directory.resolve("postgres").toFile())
-                .setServerConfig("max_connections", "300")
+                .setServerConfig("max_connections", "400")
                 .setServerConfig("fsync", "on")
                 .setServerConfig("synchronous_commit", "on")
                 .setServerConfig("full_page_writes", "on")

@@ -42,9 +42,22 @@ final class Table {
         System.err.print(row);
     }
 
+    /** Adds a row that another process has printed. Passes on its other output. */
+    void addIfRow(String line) {
+        if (line.startsWith("| ")) {
+            rows.add(line + System.lineSeparator());
+        } else {
+            System.err.println(line);
+        }
+    }
+
     void print() {
         System.out.printf(HEAD, "Measured", "With", "Median", "Range", "Beside it");
         System.out.printf(HEAD, "---", "---", "---", "---", "---");
+        printRows();
+    }
+
+    void printRows() {
         rows.forEach(System.out::print);
     }
 }
