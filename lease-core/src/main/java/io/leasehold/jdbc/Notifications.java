@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
@@ -51,12 +52,10 @@ final class Notifications {
         return true;
     }
 
-    /** Subscribes a session that replaces a subscribed one. No notification was missed, so no watch is called. */
-    boolean resubscribe(Session session) throws SQLException {
-        if (subscribed) {
-            session.listen(CHANNEL);
-        }
-        return subscribed;
+    /** The channel for a session that replaces another one; null for none. It misses no notification, so no watch is called. */
+    @Nullable
+    String channelToResume() {
+        return subscribed ? CHANNEL : null;
     }
 
     /** Reads for a millisecond, because an encrypted socket doesn't report whether data is available. */

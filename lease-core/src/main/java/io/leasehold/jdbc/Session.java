@@ -36,8 +36,16 @@ final class Session implements AutoCloseable {
     private boolean listens;
     private volatile boolean aborted;
 
-    /** May take a round trip to the database. Returns the connection to the pool if it fails. */
     Session(Connection connection, JdbcStores.Options options) throws SQLException {
+        this(connection, options, null);
+    }
+
+    /**
+     * May take a round trip to the database. Returns the connection to the pool if it fails.
+     *
+     * @param channel a channel of PostgreSQL to {@link #listen} to within that round trip; null for none
+     */
+    Session(Connection connection, JdbcStores.Options options, @Nullable String channel) throws SQLException {
         this.connection = connection;
         this.options = options;
         try {
@@ -48,7 +56,7 @@ final class Session implements AutoCloseable {
                 connection.setAutoCommit(true);
             }
             if (product().equals("PostgreSQL")) {
-                overrideUnsafeSettings();
+                overrideUnsafeSettings(channel);
             }
         } catch (SQLException | RuntimeException | Error e) {
             close();
@@ -79,15 +87,17 @@ final class Session implements AutoCloseable {
     }
 
     /** Overrides settings that lose acknowledged commits in a crash, or that hide the warning about unreplicated ones. */
-    private void overrideUnsafeSettings() throws SQLException {
+    private void overrideUnsafeSettings(@Nullable String channel) throws SQLException {
         String sql = "select name, before, set_config(name, wanted, false) from (values"
                 + " ('synchronous_commit', 'off', 'on'), ('client_min_messages', 'error', 'warning'))"
                 + " as settings (name, before, wanted) where current_setting(name, true) = before";
-        try (PreparedStatement statement = prepare(sql);
-                ResultSet changed = statement.executeQuery()) {
-            while (changed.next()) {
-                String reset = "set " + changed.getString(1) + " = " + changed.getString(2);
-                undo.push(() -> execute(reset));
+        try (PreparedStatement statement = prepare(channel == null ? sql : sql + "; " + beginListening(channel))) {
+            statement.execute();
+            try (ResultSet changed = statement.getResultSet()) {
+                while (changed.next()) {
+                    String reset = "set " + changed.getString(1) + " = " + changed.getString(2);
+                    undo.push(() -> execute(reset));
+                }
             }
         }
     }
@@ -107,9 +117,14 @@ final class Session implements AutoCloseable {
 
     /** Subscribes to a channel of PostgreSQL until this session is closed. */
     void listen(String channel) throws SQLException {
+        execute(beginListening(channel));
+    }
+
+    /** Returns the statement that subscribes. If it fails, the session has to be closed. */
+    private String beginListening(String channel) {
         undo.push(() -> execute("unlisten " + channel));
-        execute("listen " + channel);
         listens = true;
+        return "listen " + channel;
     }
 
     boolean listens() {

@@ -72,7 +72,7 @@ final class SessionExecutor {
         this.options = options;
         this.notifications = notifications;
         this.afterPeriod = afterPeriod;
-        this.extras = new ExtraWorkers(queue, this::connect, this::startWorkerIfQueued);
+        this.extras = new ExtraWorkers(queue, () -> connect(null), this::startWorkerIfQueued);
     }
 
     /** One statement. A retry runs it again from the start. */
@@ -214,8 +214,8 @@ final class SessionExecutor {
         }
     }
 
-    private Session connect() throws SQLException {
-        return new Session(dataSource.getConnection(), options);
+    private Session connect(@Nullable String channel) throws SQLException {
+        return new Session(dataSource.getConnection(), options, channel);
     }
 
     private synchronized void startWorker(int limit, @Nullable Worker predecessor) {
@@ -298,7 +298,7 @@ final class SessionExecutor {
         public void run() {
             Session session;
             try {
-                session = connect();
+                session = connect(predecessor == null ? null : notifications.channelToResume());
             } catch (Throwable e) {
                 connectFailed(this, e);
                 return;
@@ -309,8 +309,7 @@ final class SessionExecutor {
 
         private boolean runNext(Session session) {
             if (predecessor != null) {
-                healthy = new SessionTask<>(notifications::resubscribe).run(session);
-                predecessor.replaced = healthy;
+                predecessor.replaced = true;
                 predecessor = null;
             }
             boolean continues = continues(this, healthy);

@@ -15,6 +15,9 @@ import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -154,6 +157,25 @@ class PostgresWatchTest {
         try (var connection = pool.getConnection();
                 var result = connection.createStatement().executeQuery("select pg_listening_channels()")) {
             assertThat(result.next()).isFalse();
+        }
+    }
+
+    @Test
+    void aSessionThatOpensWithAChannelListensAndOverridesUnsafeSettingsUntilItIsClosed() throws Exception {
+        String settings = "select array(select pg_listening_channels())::text || current_setting('synchronous_commit')";
+        try (Connection connection = pool.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("set synchronous_commit = off");
+        }
+        try (Session session = new Session(pool.getConnection(), TestDatabase.PATIENT, "orders")) {
+            assertThat(session.listens()).isTrue();
+            assertThat(session.value(settings)).isEqualTo("{orders}on");
+        }
+        try (Connection connection = pool.getConnection();
+                Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery(settings)) {
+            assertThat(result.next()).isTrue();
+            assertThat(result.getString(1)).isEqualTo("{}off");
         }
     }
 
