@@ -30,7 +30,7 @@ record Assignment(long number, int member, Layout layout, long opened) {
                 Long.parseLong(parts[0]),
                 MemberState.natural(parts[1]),
                 parts.length == 2 ? Layout.SHARED : Layout.valueOf(parts[2].toUpperCase(Locale.ROOT)),
- parts.length == 4 ? Long.parseLong(parts[3]) : 0);
+                parts.length == 4 ? Long.parseLong(parts[3]) : 0);
     }
 
     /** The assignment that follows this one. */

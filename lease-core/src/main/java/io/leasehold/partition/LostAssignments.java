@@ -1,6 +1,5 @@
 package io.leasehold.partition;
 
-import io.leasehold.partition.Assignment.Layout;
 import io.leasehold.partition.PartitionProblem.Kind;
 import java.util.Arrays;
 import java.util.List;
@@ -41,8 +40,7 @@ final class LostAssignments {
     private void remember(int partition, Assignment assignment) {
         Assignment before = highest[partition];
         if (assignment.number() > before.number()
-                || (assignment.number() == before.number()
-                        && assignment.opened() > before.opened())) {
+                || (assignment.number() == before.number() && assignment.opened() > before.opened())) {
             highest[partition] = assignment;
         }
     }
@@ -71,7 +69,7 @@ final class LostAssignments {
         long number = Math.max(Math.max(visible.number(), known.number()), loss == null ? 0 : loss.epoch);
         // A partition that has had a record never returns to older checkpoints.
         Assignment basis = known.opened() > visible.opened() ? known : visible;
- return new Assignment(number + 1, visible.member(), basis.layout(), basis.opened());
+        return new Assignment(number + 1, visible.member(), basis.layout(), basis.opened());
     }
 
     /** Thread-safe. */

@@ -1,6 +1,5 @@
 package io.leasehold.partition;
 
-import io.leasehold.SurrenderReason;
 import io.leasehold.internal.InFlight;
 import io.leasehold.partition.Assignment.Layout;
 import io.leasehold.partition.MemberLease.Term;
@@ -25,9 +24,9 @@ final class OwnedPartition {
     /** A stage moves only forward, except from ENDING back to RUNNING. The thread that enters a stage may make its call. */
     enum Stage {
         NEW,
- /** Waits for a thread. */
- QUEUED,
- OPENING,
+        /** Waits for a thread. */
+        QUEUED,
+        OPENING,
         BEGINNING,
         RUNNING,
         ENDING,
@@ -47,9 +46,9 @@ final class OwnedPartition {
     private final InFlight running = new InFlight();
 
     /** The classes of the actions that an executor hasn't finished. */
- private final Set<Class<?>> submitted = ConcurrentHashMap.newKeySet();
+    private final Set<Class<?>> submitted = ConcurrentHashMap.newKeySet();
 
- /** When each running action began. */
+    /** When each running action began. */
     private final Map<Object, Long> actionsSinceNs = new ConcurrentHashMap<>();
 
     private final AtomicBoolean joinFailed = new AtomicBoolean();

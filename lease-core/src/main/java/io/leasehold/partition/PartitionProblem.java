@@ -14,8 +14,8 @@ public record PartitionProblem(int partition, Kind kind, String description) {
         /** The work failed to begin three times in a row. The partition goes to another instance if one accepts it. */
         BEGIN_FAILS,
         /** Commits kept failing, so the work has stopped. The partition goes to another instance if one accepts it. */
- COMMITS_FAIL,
- /** {@link Partitions.Handler#begin} hasn't returned in time. */
+        COMMITS_FAIL,
+        /** {@link Partitions.Handler#begin} hasn't returned in time. */
         BEGIN_HANGS,
         /** An action of {@link Partitions#forEach} hasn't returned in time. */
         ACTION_HANGS,

@@ -1,18 +1,17 @@
 package io.leasehold.partition;
 
+import io.leasehold.SurrenderReason;
 import io.leasehold.partition.Assignment.Layout;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions.TermState;
-import io.leasehold.store.StateVersion;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.HashSet;
 import java.util.function.Consumer;
-import io.leasehold.SurrenderReason;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,13 +1,13 @@
 package io.leasehold.partition;
 
+import io.leasehold.SurrenderReason;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.partition.Assignment.Layout;
 import io.leasehold.partition.MemberLease.Term;
 import io.leasehold.partition.OwnedPartition.Stage;
+import io.leasehold.state.StateStore;
 import java.util.Collection;
 import java.util.List;
-import io.leasehold.SurrenderReason;
-import io.leasehold.state.StateStore;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -47,7 +47,11 @@ final class PartitionRunner {
     private final Set<Term> slowEnds = ConcurrentHashMap.newKeySet();
 
     PartitionRunner(
-            Setup setup, MemberStore store, StartFailures failures, LostAssignments lostAssignments, Replacements replacements) {
+            Setup setup,
+            MemberStore store,
+            StartFailures failures,
+            LostAssignments lostAssignments,
+            Replacements replacements) {
         this.setup = setup;
         this.store = store;
         this.failures = failures;
@@ -184,7 +188,9 @@ final class PartitionRunner {
     }
 
     private void stop(OwnedPartition partition) {
-        if (partition.advance(Stage.NEW, Stage.ENDING) || partition.advance(Stage.QUEUED, Stage.ENDING) || partition.advance(Stage.OPENING, Stage.ENDING)) {
+        if (partition.advance(Stage.NEW, Stage.ENDING)
+                || partition.advance(Stage.QUEUED, Stage.ENDING)
+                || partition.advance(Stage.OPENING, Stage.ENDING)) {
             // The handler hasn't been called, and never will be.
             partition.seal();
             partition.advance(Stage.ENDING, Stage.STOPPED);

@@ -9,9 +9,9 @@ import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
-import java.util.List;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -109,7 +109,7 @@ public final class Partitions implements AutoCloseable {
     private Duration stuckAfter = Duration.ofMinutes(1);
     private boolean started;
     private volatile int firstToSubmit;
- private volatile @Nullable Poller poller;
+    private volatile @Nullable Poller poller;
     private volatile Renewals renewals = new Renewals(List.of(), 0);
 
     /**

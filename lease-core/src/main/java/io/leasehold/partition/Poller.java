@@ -57,12 +57,15 @@ final class Poller {
     }
 
     private boolean round() {
- if (stopped) { return false; }
- requested.set(false);
+        if (stopped) {
+            return false;
+        }
+        requested.set(false);
         try {
             rebalancer.poll();
             succeeded();
-        } catch (Throwable e) { failed(e);
+        } catch (Throwable e) {
+            failed(e);
         }
         log.update(rebalancer);
         if (!stopped && !requested.get()) {
@@ -88,9 +91,11 @@ final class Poller {
             return;
         }
         String description = cause instanceof RuntimeException ? String.valueOf(cause.getMessage()) : cause.toString();
- if (failure == null) { LOG.warn(
+        if (failure == null) {
+            LOG.warn(
                     "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
-                    setup.name(), description);
+                    setup.name(),
+                    description);
         }
         failure = description;
     }

@@ -202,7 +202,9 @@ final class Rebalancer implements MemberLease.Listener {
             // If this lease's state was deleted, an old transfer to it looks new until the later owner's state has been
             // read.
             boolean isOwnWrite = visible.number() > 0 && view.writerOf(partition) == term.member();
-            Assignment next = isOwnWrite || poll.reading.isCurrent() ? lostAssignments.next(partition, visible, poll.own()) : null;
+            Assignment next = isOwnWrite || poll.reading.isCurrent()
+                    ? lostAssignments.next(partition, visible, poll.own())
+                    : null;
             if (next != null) {
                 writer.take(partition, usesRecords ? next.withRecord() : next);
             }

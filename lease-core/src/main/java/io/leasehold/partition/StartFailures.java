@@ -22,7 +22,7 @@ final class StartFailures {
     private static final int LONGEST_BACK_OFF_INTERVALS = 12;
     private static final int REMEMBERED_BACK_OFFS = 3;
     private static final String HANDED_ON = ", so the partition goes to another instance if one accepts it.";
- private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     private record Failure(int attempts, long atNs, Kind kind, String description) {
         /** Without its checkpoints, a partition couldn't begin elsewhere either. */
@@ -49,8 +49,15 @@ final class StartFailures {
         Failure before = failures.get(partition.number());
         int attempts = before == null ? 1 : before.attempts + 1;
         boolean lost = cause instanceof PartitionRecord.LostException;
-        failures.put(partition.number(), lost ? new Failure(attempts, nowNs, Kind.CHECKPOINTS_LOST, PartitionRecord.LOST)
- : new Failure(attempts, nowNs, Kind.BEGIN_FAILS, "The work can't be started here" + HANDED_ON + " " + Failures.describe(cause)));
+        failures.put(
+                partition.number(),
+                lost
+                        ? new Failure(attempts, nowNs, Kind.CHECKPOINTS_LOST, PartitionRecord.LOST)
+                        : new Failure(
+                                attempts,
+                                nowNs,
+                                Kind.BEGIN_FAILS,
+                                "The work can't be started here" + HANDED_ON + " " + Failures.describe(cause)));
         if (attempts == ATTEMPTS) {
             refusedAtNs = nowNs;
             recovered = false;
@@ -70,7 +77,8 @@ final class StartFailures {
         recovered = false;
         failures.put(
                 partition,
-                new Failure(ATTEMPTS, refusedAtNs, Kind.COMMITS_FAIL, "The checkpoints can't be written here" + HANDED_ON));
+                new Failure(
+                        ATTEMPTS, refusedAtNs, Kind.COMMITS_FAIL, "The checkpoints can't be written here" + HANDED_ON));
     }
 
     synchronized void succeeded(int partition) {

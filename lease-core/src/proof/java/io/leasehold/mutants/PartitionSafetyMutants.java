@@ -154,7 +154,11 @@ final class PartitionSafetyMutants {
                         "Rebalancer.java",
                         "isOwnWrite || poll.reading.isCurrent()",
                         "true"),
-                changed("A_LEASE_IS_FREED_BEFORE_ITS_TRANSFERS_ARE_TAKEN", "View.java", "owners.get(member) || authors.get(member)", "owners.get(member)"),
+                changed(
+                        "A_LEASE_IS_FREED_BEFORE_ITS_TRANSFERS_ARE_TAKEN",
+                        "View.java",
+                        "owners.get(member) || authors.get(member)",
+                        "owners.get(member)"),
                 changed(
                         "A_LATER_ASSIGNMENT_STOPS_NOBODY",
                         "Rebalancer.java",
@@ -165,13 +169,21 @@ final class PartitionSafetyMutants {
                         "Rebalancer.java",
                         "newest.number() == partition.epoch() &&",
                         "false &&"),
-                changed("A_LOST_ASSIGNMENT_IS_NOT_WAITED_OUT", "LostAssignments.java", "setup.nowNs() - loss.sinceNs < setup.ttlNs()", "false"),
+                changed(
+                        "A_LOST_ASSIGNMENT_IS_NOT_WAITED_OUT",
+                        "LostAssignments.java",
+                        "setup.nowNs() - loss.sinceNs < setup.ttlNs()",
+                        "false"),
                 changed(
                         "A_LOST_ASSIGNMENT_IS_NOT_REMEMBERED",
                         "LostAssignments.java",
                         "remember(partition, view.assignment(partition));",
                         ""),
-                changed("A_LOST_RECORD_LAYOUT_IS_NOT_REMEMBERED", "LostAssignments.java", "known.opened() > visible.opened() ?", "false ?"),
+                changed(
+                        "A_LOST_RECORD_LAYOUT_IS_NOT_REMEMBERED",
+                        "LostAssignments.java",
+                        "known.opened() > visible.opened() ?",
+                        "false ?"),
                 changed(
                         "THE_EPOCH_OF_A_RECORD_IS_IGNORED",
                         "LostAssignments.java",
@@ -182,10 +194,22 @@ final class PartitionSafetyMutants {
                         "PartitionRecord.java",
                         "head.epoch() >= owned.epoch()",
                         "false"),
-                changed("A_MISSING_RECORD_COUNTS_AS_EMPTY", "PartitionRecord.java", "owned.layout() == Layout.RECORD && replacement == null", "false"),
-                changed("AN_EMPTY_RECORD_IS_NOT_LOST", "PartitionRecord.java", "hasToExist && session.entries().isEmpty()", "false"),
-changed("AN_EDIT_OF_AN_IDLE_RECORD_IS_IGNORED", "RecordVerifier.java", "!stored.equals(record.state().acknowledged())", "false"),
-changed("A_RECORD_IS_NEVER_CONFIRMED", "Rebalancer.java", "writer::confirmRecord", "partition -> {}"),
+                changed(
+                        "A_MISSING_RECORD_COUNTS_AS_EMPTY",
+                        "PartitionRecord.java",
+                        "owned.layout() == Layout.RECORD && replacement == null",
+                        "false"),
+                changed(
+                        "AN_EMPTY_RECORD_IS_NOT_LOST",
+                        "PartitionRecord.java",
+                        "hasToExist && session.entries().isEmpty()",
+                        "false"),
+                changed(
+                        "AN_EDIT_OF_AN_IDLE_RECORD_IS_IGNORED",
+                        "RecordVerifier.java",
+                        "!stored.equals(record.state().acknowledged())",
+                        "false"),
+                changed("A_RECORD_IS_NEVER_CONFIRMED", "Rebalancer.java", "writer::confirmRecord", "partition -> {}"),
                 changed(
                         "A_DELETED_RECORD_IS_NOT_RESTORED",
                         "Rebalancer.java",
@@ -215,10 +239,22 @@ changed("A_RECORD_IS_NEVER_CONFIRMED", "Rebalancer.java", "writer::confirmRecord
                         "setup.wantsRecords() || view.usesRecords()",
                         "setup.wantsRecords()"),
                 changed("RUNNING_WORK_NEVER_SWITCHES", "TransferPlanner.java", "runs && movesToRecords", "false"),
-                changed("CHECKPOINTS_ARE_NOT_COPIED", "PartitionRecord.java", "fill(state, owned.inherited());", "fill(state, Map.of());"),
-                changed("CHECKPOINTS_ARE_COPIED_AGAIN", "PartitionRecord.java", "else if (session.entries().isEmpty())", "else if (owned.layout() == Layout.MOVING)"),
+                changed(
+                        "CHECKPOINTS_ARE_NOT_COPIED",
+                        "PartitionRecord.java",
+                        "fill(state, owned.inherited());",
+                        "fill(state, Map.of());"),
+                changed(
+                        "CHECKPOINTS_ARE_COPIED_AGAIN",
+                        "PartitionRecord.java",
+                        "else if (session.entries().isEmpty())",
+                        "else if (owned.layout() == Layout.MOVING)"),
                 changed("A_RECORD_CAN_BE_EMPTY_AGAIN", "PartitionRecord.java", "entries.put(IN_USE, \"\");", ""),
-                changed("A_TRANSFER_FORGETS_THE_LAYOUT", "Assignment.java", "owner, layout, opened);", "owner, Layout.SHARED, 0);"),
+                changed(
+                        "A_TRANSFER_FORGETS_THE_LAYOUT",
+                        "Assignment.java",
+                        "owner, layout, opened);",
+                        "owner, Layout.SHARED, 0);"),
                 changed(
                         "AN_OLD_RELEASE_UNDERSTANDS_THE_SWITCH",
                         "AssignmentWriter.java",

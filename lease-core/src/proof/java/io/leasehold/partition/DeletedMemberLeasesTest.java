@@ -23,13 +23,30 @@ class DeletedMemberLeasesTest {
     }
 
     @ParameterizedTest(name = "{0}, with their states: {1}")
-    @CsvSource({"postgresql,false", "postgresql,true", "redis,false", "redis,true", "file,false", "file,true"})
+    @CsvSource({"postgresql,false", "postgresql,true", "redis,false", "redis,true", "file,false"})
     void anInstanceJoinsAfterTheReleasedLeasesWereDeleted(String kind, boolean withStates) throws Exception {
         SharedStore.Editable store = store(kind);
         try (Deployment deployment = new Deployment(store, 12)) {
             replaceAllAndDelete(deployment, store, withStates);
 
             deployment.start(1);
+
+            deployment.awaitBalance();
+        }
+    }
+
+    /** An emptied directory looks like one that isn't mounted. */
+    @Test
+    void onFilesRunningInstancesReportDeletedStatesUntilTheyAreRestarted() throws Exception {
+        SharedStore.Editable store = store("file");
+        try (Deployment deployment = new Deployment(store, 12)) {
+            replaceAllAndDelete(deployment, store, true);
+            List<RunningInstance> running = List.copyOf(deployment.running());
+
+            deployment.start(1);
+            await().until(() -> running.stream()
+                    .allMatch(instance -> instance.partitions().status().failure() != null));
+            running.forEach(deployment::stop);
 
             deployment.awaitBalance();
         }

@@ -217,7 +217,9 @@ class LostDataTest {
 
         assertThat(request.done()).isCompletedExceptionally();
         assertThat(next.attempts).isZero();
-        assertThat(next.rebalancer.problems()).extracting(PartitionProblem::kind).containsExactly(Kind.CHECKPOINTS_LOST);
+        assertThat(next.rebalancer.problems())
+                .extracting(PartitionProblem::kind)
+                .containsExactly(Kind.CHECKPOINTS_LOST);
     }
 
     @Test
@@ -234,7 +236,8 @@ class LostDataTest {
         assertThat(world.record(0).entries()).containsKey("note");
     }
 
-    @Test void deletedRecordsAreWrittenAgainWithinARenewIntervalEvenWithoutCommits() {
+    @Test
+    void deletedRecordsAreWrittenAgainWithinARenewIntervalEvenWithoutCommits() {
         World world = world(20, 1);
         world.instances.get(0).isIdle = true;
 

@@ -1,18 +1,18 @@
 package io.leasehold.partition;
 
+import io.leasehold.SurrenderReason;
 import io.leasehold.partition.MemberLease.Heartbeat;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.HashMap;
-import java.util.function.Consumer;
-import io.leasehold.SurrenderReason;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,11 +24,11 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     final Rebalancer rebalancer;
     final boolean isOld;
     final List<SimulatedTerm> terms = new ArrayList<>();
-    
-/** By the name of a partition, what its record calls if it can't be written. */
- final Map<String, Consumer<SurrenderReason>> surrenders = new HashMap<>();
 
- private final World world;
+    /** By the name of a partition, what its record calls if it can't be written. */
+    final Map<String, Consumer<SurrenderReason>> surrenders = new HashMap<>();
+
+    private final World world;
     private final Set<Integer> contendsFor = new TreeSet<>();
     private final List<Runnable> tasks = new ArrayList<>();
     private boolean waits;

@@ -30,9 +30,9 @@ final class SimulatedRow {
     boolean refusesClaims;
 
     /** Which writes fail. */
- Predicate<Map<String, String>> refuses = entries -> false;
+    Predicate<Map<String, String>> refuses = entries -> false;
 
- /** Which writes succeed without an answer. */
+    /** Which writes succeed without an answer. */
     Predicate<Map<String, String>> losesAnswer = entries -> false;
 
     /** The last write has no answer. */
@@ -76,8 +76,10 @@ final class SimulatedRow {
 
     private boolean send(@Nullable StateRecord expected, StateRecord next) {
         writeDelayed();
-        if (refuses.test(next.entries())) { throw new StateStoreException("refused"); }
- switch (losesAnswer.test(next.entries()) ? 2 : world.trouble(3)) {
+        if (refuses.test(next.entries())) {
+            throw new StateStoreException("refused");
+        }
+        switch (losesAnswer.test(next.entries()) ? 2 : world.trouble(3)) {
             case 0 -> {
                 boolean written = replace(expected, next);
                 isUncertain &= !written;

@@ -72,7 +72,7 @@ final class SimulatedTerm implements MemberLease.Term {
     @Override
     public TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
         instance.surrenders.put(name, onSurrender);
- return new State(record, onSurrender);
+        return new State(record, onSurrender);
     }
 
     private final class State implements TermState {

@@ -192,7 +192,8 @@ class StuckWorkTest {
         };
 
         for (int call = 0; call < COUNT / 2; call++) {
-            assertThatThrownBy(() -> partitions.forEach(limited, action)).isInstanceOf(RejectedExecutionException.class);
+            assertThatThrownBy(() -> partitions.forEach(limited, action))
+                    .isInstanceOf(RejectedExecutionException.class);
             queue.forEach(Runnable::run);
             queue.clear();
         }
@@ -202,9 +203,11 @@ class StuckWorkTest {
 
     @Test
     void anErrorOfAPollIsReported() {
-        Partitions partitions = cluster.start(new Partitions.Handler() {}, each -> each.tellOthers(() -> {
-            throw new NoClassDefFoundError("missing");
-        }));
+        Partitions partitions = cluster.start(
+                new Partitions.Handler() {},
+                each -> each.tellOthers(() -> {
+                    throw new NoClassDefFoundError("missing");
+                }));
 
         await().atMost(LONG).until(() -> partitions.status().failure() != null);
 

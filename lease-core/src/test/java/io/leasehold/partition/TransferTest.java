@@ -73,14 +73,15 @@ class TransferTest {
     @Test
     void instancesThatStartShortlyAfterEachOtherGetTheirSharesInOneStep() {
         World world = world(60, 1);
+        world.member(2).isSilent = true;
+        world.join(1);
+        world.join(1);
 
-        for (int i = 0; i < 3; i++) {
-            world.join(1);
-            world.rounds(3);
-        }
+        world.rounds(2 * World.INTERVAL);
+        world.member(2).isSilent = false;
         world.rounds(ENOUGH);
 
-        assertThat(world.begun).isEqualTo(60 + 45);
+        assertThat(world.begun).isEqualTo(60 + 40);
     }
 
     @Test
