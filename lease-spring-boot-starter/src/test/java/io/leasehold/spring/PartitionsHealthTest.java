@@ -122,7 +122,7 @@ class PartitionsHealthTest {
             application.partitions().forEach(partition -> partition.state().commit("last", "1"));
             await().untilAsserted(() -> assertThat(
                             application.jdbc().queryForList("select entries from lease_state", String.class))
-                    .anyMatch(entries -> entries.matches("(?s).* record\".* record\".*")));
+                    .anyMatch(entries -> entries.matches("(?s).* record 1\".* record 1\".*")));
         }
         return new JdbcTemplate(new DriverManagerDataSource(database));
     }
