@@ -86,8 +86,18 @@ class DirectoriesTest {
             scenario.replicas().awaitLeader();
             moveAway("lease");
             assertNobodyLeads(scenario.replicas());
+            // A renewal that ran during the move may have landed here, and its file would make the directory a copy.
+            deleteFiles(directory.resolve("lease"));
             Files.copy(directory.resolve("lease.away/marker.json"), directory.resolve("lease/marker.json"));
             scenario.judge();
+        }
+    }
+
+    private static void deleteFiles(Path files) throws IOException {
+        try (Stream<Path> all = Files.list(files)) {
+            for (Path file : all.toList()) {
+                Files.delete(file);
+            }
         }
     }
 

@@ -129,6 +129,26 @@ class CopiedDirectoryTest {
         assertThat(a.status().unverifiedRenews()).isOne();
     }
 
+    /** Its file names the original, so no instance can tell this directory from a copy. */
+    @Test
+    void aRenewalThatLandsInAnEmptyReplacementMakesItACopyUntilARestart() throws IOException {
+        Path moved = parent.resolve("moved");
+        Contender a = withLeaseAt("a", original);
+        files.before(calls(Operation.CREATE), () -> {
+            Files.move(original, moved);
+            Files.createDirectory(original);
+        });
+        a.pass(TTL);
+        Files.copy(moved.resolve("marker.json"), original.resolve("marker.json"));
+        a.pass(TTL.multipliedBy(3));
+        assertThat(a.isHeld()).isFalse();
+        assertThat(a.status().lastFailure()).contains("copy", "stop all instances");
+
+        Contender restarted = withLeaseAt("restarted", original);
+        restarted.pass(TTL);
+        assertThat(restarted.lease().epoch()).isEqualTo(2);
+    }
+
     @ParameterizedTest
     @EnumSource
     void aClaimOfTheOriginalIsNotWrittenIntoACopy(Swap how) throws Exception {
