@@ -23,7 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A real kube-apiserver with RBAC, and its etcd, on the loopback address. There are no controllers and no kubelet. */
-final class ApiServer implements AutoCloseable {
+public final class ApiServer implements AutoCloseable {
     /** The application's user. It has no permissions until a test binds a Role to it. */
     static final String USER = "application";
 
@@ -36,7 +36,7 @@ final class ApiServer implements AutoCloseable {
     private final KubernetesClient application;
 
     /** Returns when the server is ready. */
-    ApiServer(Path directory) throws IOException, GeneralSecurityException {
+    public ApiServer(Path directory) throws IOException, GeneralSecurityException {
         this.directory = directory;
         String adminToken = UUID.randomUUID().toString();
         String userToken = UUID.randomUUID().toString();
@@ -54,11 +54,11 @@ final class ApiServer implements AutoCloseable {
         awaitServer(() -> "ok".equals(admin.raw("/readyz")));
     }
 
-    KubernetesClient admin() {
+    public KubernetesClient admin() {
         return admin;
     }
 
-    KubernetesClient application() {
+    public KubernetesClient application() {
         return application;
     }
 

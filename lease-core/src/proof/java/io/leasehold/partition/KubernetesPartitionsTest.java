@@ -1,6 +1,5 @@
 package io.leasehold.partition;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +9,7 @@ import io.fabric8.kubernetes.api.model.rbac.PolicyRule;
 import io.fabric8.kubernetes.api.model.rbac.Role;
 import io.fabric8.kubernetes.api.model.rbac.RoleBindingBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.leasehold.kubernetes.ApiServer;
 import io.leasehold.kubernetes.KubernetesStores;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Partitions on a real kube-apiserver, with the Role from docs/kubernetes.md for the member leases 0 to 7. */
 @Tag("servers")
@@ -29,9 +28,9 @@ class KubernetesPartitionsTest {
 
     @Test
     void instancesComeAndGoWithARoleThatNamesTheMemberLeases(@TempDir Path directory) throws Exception {
-        try (AutoCloseable server = startServer(directory)) {
-            KubernetesClient application = client(server, "application");
-            grantRole(client(server, "admin"), application);
+        try (ApiServer server = new ApiServer(directory)) {
+            KubernetesClient application = server.application();
+            grantRole(server.admin(), application);
 
             try (Deployment deployment = new Deployment(() -> connect(application), 12)) {
                 List<RunningInstance> instances = deployment.start(3);
@@ -46,18 +45,6 @@ class KubernetesPartitionsTest {
                         .allMatch(instance -> instance.partitions().status().failure() == null));
             }
         }
-    }
-
-    /** The class isn't visible outside its package. */
-    private static AutoCloseable startServer(Path directory) throws ReflectiveOperationException {
-        var constructor = Class.forName("io.leasehold.kubernetes.ApiServer").getDeclaredConstructor(Path.class);
-        constructor.setAccessible(true);
-        return (AutoCloseable) constructor.newInstance(directory);
-    }
-
-    private static KubernetesClient client(Object server, String user) throws NoSuchMethodException {
-        return (KubernetesClient)
-                requireNonNull(ReflectionSupport.invokeMethod(server.getClass().getDeclaredMethod(user), server));
     }
 
     private static SharedStore.Client connect(KubernetesClient client) {
