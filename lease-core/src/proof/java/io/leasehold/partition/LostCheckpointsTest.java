@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.file.LogCapture;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
@@ -105,6 +106,32 @@ class LostCheckpointsTest {
         deployment.awaitBalance();
         assertThat(instance.partition(PARTITION).state().get("offset")).contains("replaced");
         await().until(() -> partitions.problems().isEmpty());
+    }
+
+    @Test
+    void aRecordFromAnOlderBackupIsUsedWithAWarning() throws Exception {
+        runAndStop(1);
+        database.execute("create table backup as select * from lease_state where name = '" + RECORD + "'");
+        deployment.start(1);
+        deployment.awaitBalance();
+        String confirmed =
+                "turn." + PARTITION + "\":\"[0-9 ]+record " + deployment.work().epoch(PARTITION) + "\"";
+        await().until(() -> !database.column("select name from lease_state where entries ~ '" + confirmed + "'")
+                .isEmpty());
+        deployment.stopAll();
+        database.deleteState(RECORD);
+        database.execute("insert into lease_state select * from backup");
+        deployment.work().allowLossOfCheckpoint(PARTITION);
+
+        try (LogCapture log = new LogCapture(Partitions.class)) {
+            deployment.start(1);
+            deployment.awaitBalance();
+            assertThat(log.warnings())
+                    .filteredOn(line -> line.contains("resumes from these older checkpoints"))
+                    .singleElement()
+                    .asString()
+                    .contains("partition " + PARTITION);
+        }
     }
 
     @ParameterizedTest(name = "the sequence rises by {0}")
