@@ -78,7 +78,7 @@ public final class Partitions implements AutoCloseable {
      * @param total how many partitions there are
      * @param held how many this instance works on
      * @param share how many this instance should have
-     * @param free how many have no running owner, or one that can't begin their work
+     * @param free how many have no running owner, or one that keeps failing to begin their work
      * @param moved how many this instance has stopped and transferred to others since the start
      * @param instances the numbers of the partitions that each instance has, by an id that begins with the holder prefix
      * @param failure why the partitions haven't been shared with the others for a while; null if they are
