@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -48,6 +49,10 @@ final class PartitionMoves {
             all.add(new Instance(contender));
             awaitHeld(all, List.of(333, 333, 334));
             add("pause of a partition that moves", contender, "ms", pausesMs(all));
+            LongSummaryStatistics begunNs = all.get(2).begun.values().stream()
+                    .mapToLong(Long::longValue)
+                    .summaryStatistics();
+            add("from the first move to the last", contender, "s", (begunNs.getMax() - begunNs.getMin()) / 1e9);
             double cpuBefore = cpuSeconds(all);
             Thread.sleep(REST.toMillis());
             add(

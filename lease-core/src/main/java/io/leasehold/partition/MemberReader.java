@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>At rest, it reads the leases twice per renew interval. It reads a state only if its lease names a new version.
  *   <li>While something changes, it reads the leases and the states of their holders five times per renew interval.
- *   <li>While partitions are on their way here, it also reads the states of their senders every 20 ms.
+ *   <li>During a transfer, sender and receiver also read each other's state every 20 ms.
  * </ul>
  */
 final class MemberReader {
@@ -54,7 +54,7 @@ final class MemberReader {
     private final Map<Integer, Known> known = new HashMap<>();
     private Map<Integer, RuntimeException> unreadableLeases = Map.of();
     private Map<Integer, Term> lastTerms = Map.of();
-    private Set<Integer> senders = Set.of();
+    private Set<Integer> partners = Set.of();
     private @Nullable View last;
     private boolean isCurrent;
     private long leasesReadNs;
@@ -109,7 +109,7 @@ final class MemberReader {
                 if (term != null) {
                     known.put(member, new Known(parse(term.state().acknowledged(), before), null, true));
                 } else if (mayHaveChanged(before, heartbeat)
-                        || senders.contains(member)
+                        || partners.contains(member)
                         || (readsAll && !heartbeat.vacant())) {
                     known.put(member, new Known(MemberState.parse(lease.readState()), heartbeat, true));
                 }
@@ -150,12 +150,13 @@ final class MemberReader {
         }
         Set<Integer> now = leases.used().stream()
                 .map(MemberLease::number)
-                .filter(member -> !own.isEmpty() && !own.contains(member) && isSender(view, member, own))
+                .filter(member -> !own.isEmpty() && !own.contains(member))
+                .filter(member -> isSender(view, member, own) || isReceiver(view, member, own))
                 .collect(Collectors.toSet());
-        if (moved || !senders.containsAll(now)) {
+        if (moved || !partners.containsAll(now)) {
             fastUntilNs = setup.nowNs() + FAST_FOR_NS;
         }
-        senders = now;
+        partners = now;
         last = view;
     }
 
@@ -169,6 +170,10 @@ final class MemberReader {
                 && !heartbeats.isVacant(member);
         return (heartbeats.isHeld(member) && state.receivers().stream().anyMatch(own::contains))
                 || (view.hasPartitions(member) && !staysHere && heartbeats.changedHandsWithin(member, FAST_FOR_NS));
+    }
+
+    private static boolean isReceiver(View view, int member, Set<Integer> own) {
+        return own.stream().anyMatch(sender -> view.state(sender).receivers().contains(member));
     }
 
     /** Leaves the state of rest for two renew intervals. */
@@ -188,7 +193,7 @@ final class MemberReader {
     long delayNs() {
         long nowNs = setup.nowNs();
         long delayNs = Math.max(0, untilDueNs(nowNs));
-        return senders.isEmpty() || fastUntilNs - nowNs <= 0 ? delayNs : Math.min(delayNs, FAST_POLL_NS);
+        return partners.isEmpty() || fastUntilNs - nowNs <= 0 ? delayNs : Math.min(delayNs, FAST_POLL_NS);
     }
 
     boolean isLeaseReadable(int member) {

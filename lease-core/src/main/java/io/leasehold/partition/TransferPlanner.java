@@ -13,12 +13,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the partitions that leave this instance, and their receivers. Safety doesn't depend on it. Used by one thread. */
 final class TransferPlanner {
     /** More would wait for each other, and the others can be worked on meanwhile. */
-    private static final int STOPS_AT_ONCE = 50;
+    private static final int STOPS_AT_ONCE = 20;
 
     /** Instances that start together get their shares in one step. One that keeps restarting delays that only so long. */
     private static final int INTERVALS_FOR_NEWCOMERS = 2;
@@ -37,10 +38,12 @@ final class TransferPlanner {
     private final Map<Integer, Long> announcedNs = new HashMap<>();
     private @Nullable Long unbalancedSinceNs;
     private int stopsLeft;
+    private long lastStopNs;
 
     TransferPlanner(Setup setup, PartitionRunner runner) {
         this.setup = setup;
         this.runner = runner;
+        this.lastStopNs = setup.nowNs();
     }
 
     /** The member lease that each partition is at, or is about to go to. */
@@ -63,11 +66,10 @@ final class TransferPlanner {
         // Other threads change the stages meanwhile, so each rank is taken once.
         Map<OwnedPartition, Rank> ranks = new LinkedHashMap<>();
         staying.forEach(partition -> ranks.put(partition, rank(partition, self)));
-        stopsLeft = STOPS_AT_ONCE
-                - (int) runner.all().stream().filter(this::isStopping).count();
+        Set<Integer> announced = view.state(self.lease()).receivers();
+        stopsLeft = STOPS_AT_ONCE - stopping() - arriving(view, announced);
         Map<OwnedPartition, Integer> leaving = choose(view, instances, self, ranks);
-        Set<Integer> receivers =
-                transfer(leaving, ranks, view.state(self.lease()).receivers(), instances);
+        Set<Integer> receivers = transfer(leaving, ranks, announced, instances);
         ranks.keySet().removeAll(leaving.keySet());
         ranks.forEach((partition, rank) -> {
             boolean runs = rank == Rank.RUNNING || rank == Rank.IN_EXTRA_LEASE;
@@ -82,8 +84,24 @@ final class TransferPlanner {
         return receivers;
     }
 
-    private boolean isStopping(OwnedPartition partition) {
-        return partition.is(Stage.ENDING) && partition.inStageNs() < setup.pollNs();
+    /** Work that is slow to stop delays the next transfers by one poll at most. */
+    private int stopping() {
+        return (int) runner.all().stream()
+                .filter(partition -> partition.is(Stage.ENDING)
+                        ? partition.inStageNs() < setup.pollNs()
+                        : partition.is(Stage.STOPPED) && !partition.stays())
+                .count();
+    }
+
+    /** The backlog of the receivers. A receiver that is stuck delays the next transfers by one poll at most. */
+    private int arriving(View view, Set<Integer> receivers) {
+        if (setup.nowNs() - lastStopNs >= setup.pollNs()) {
+            return 0;
+        }
+        return (int) IntStream.range(0, view.count())
+                .filter(partition ->
+                        receivers.contains(view.assignment(partition).member()) && view.isArriving(partition))
+                .count();
     }
 
     private static Rank rank(OwnedPartition partition, Instance self) {
@@ -160,6 +178,7 @@ final class TransferPlanner {
                 receivers.add(receiver);
                 long sinceNs = announcedNs.computeIfAbsent(receiver, unused -> nowNs);
                 if (announced.contains(receiver) && nowNs - sinceNs >= setup.pollNs() && stopsLeft-- > 0) {
+                    lastStopNs = nowNs;
                     partition.transferTo(receiver);
                 }
             }

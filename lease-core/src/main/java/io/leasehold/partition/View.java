@@ -69,6 +69,13 @@ final class View {
         return writers[partition];
     }
 
+    /** Whether the owner of a partition has yet to take it, or to open its record. */
+    boolean isArriving(int partition) {
+        Assignment assignment = newest[partition];
+        return writers[partition] != assignment.member()
+                || (assignment.layout() != Layout.SHARED && assignment.opened() != assignment.number());
+    }
+
     /** The checkpoints of a partition in one member's state, with their full keys. Not thread-safe. */
     Map<String, String> checkpoints(int member, int partition) {
         return checkpoints

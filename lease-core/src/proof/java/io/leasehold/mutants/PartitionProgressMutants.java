@@ -61,8 +61,16 @@ final class PartitionProgressMutants {
                 changed(
                         "ALL_TRANSFERS_STOP_AT_ONCE",
                         "TransferPlanner.java",
-                        "STOPS_AT_ONCE = 50",
+                        "STOPS_AT_ONCE = 20",
                         "STOPS_AT_ONCE = 10_000"),
+                changed("THE_RECEIVER_IS_NOT_AWAITED", "TransferPlanner.java", "- arriving(view, announced)", ""),
+                changed(
+                        "THE_RECEIVER_IS_AWAITED_FOR_EVER",
+                        "TransferPlanner.java",
+                        "setup.nowNs() - lastStopNs >= setup.pollNs()",
+                        "false"),
+                changed("RECORDS_ARE_NOT_AWAITED", "View.java", "assignment.opened() != assignment.number()", "false"),
+                changed("THE_SENDER_READS_SLOWLY", "MemberReader.java", "|| isReceiver(view, member, own)", ""),
                 changed(
                         "ORPHANS_BEGIN_BEFORE_THEY_MOVE",
                         "TransferPlanner.java",

@@ -117,13 +117,68 @@ class TransferTest {
     }
 
     @Test
-    void atMost50PartitionsStopAtOnce() {
+    void atMost20PartitionsStopAtOnce() {
         World world = world(400, 1);
         SimulatedInstance sender = world.instances.get(0);
         world.join(1);
 
         world.roundsUntil("a transfer has begun", ENOUGH, () -> sender.held().size() < 400);
 
-        assertThat(sender.held()).hasSize(350);
+        assertThat(sender.held()).hasSize(380);
+    }
+
+    @Test
+    void theNextPartitionsStopWhenTheReceiverHasTakenTheLastOnes() {
+        for (Mode mode : LAYOUTS) {
+            World world = world(400, 1, mode);
+            SimulatedInstance sender = world.instances.get(0);
+            SimulatedInstance receiver = joinAndPollUntilWorkStops(world);
+            poll(sender, 5);
+            assertThat(sender.held()).hasSize(380);
+            assertThat(sender.rebalancer.delayNs()).isEqualTo(TimeUnit.MILLISECONDS.toNanos(20));
+
+            poll(receiver, 2);
+            poll(sender, 5);
+            assertThat(sender.held()).hasSize(360);
+        }
+    }
+
+    @Test
+    void theNextPartitionsAlsoWaitUntilTheReceiverHasOpenedItsRecords() {
+        World world = world(400, 1, Mode.RECORDS);
+        SimulatedInstance sender = world.instances.get(0);
+        SimulatedInstance receiver = joinAndPollUntilWorkStops(world);
+        poll(sender, 5);
+        // Only the next poll writes that the records are open.
+        poll(receiver, 1);
+        poll(sender, 5);
+        assertThat(sender.held()).hasSize(380);
+    }
+
+    @Test
+    void aReceiverThatTakesNothingDelaysTheNextPartitionsByOnePoll() {
+        World world = world(400, 1);
+        SimulatedInstance sender = world.instances.get(0);
+        joinAndPollUntilWorkStops(world);
+        poll(sender, 5);
+        world.nowNs += World.ROUND_NS;
+        poll(sender, 5);
+        assertThat(sender.held()).hasSize(360);
+    }
+
+    /** The sender polls first in each round, so the receiver has seen no transfer yet. */
+    private static SimulatedInstance joinAndPollUntilWorkStops(World world) {
+        SimulatedInstance sender = world.instances.get(0);
+        SimulatedInstance receiver = world.join(1);
+        world.roundsUntil("a transfer has begun", ENOUGH, () -> sender.held().size() < world.partitions);
+        assertThat(receiver.held()).isEmpty();
+        return receiver;
+    }
+
+    /** No time passes meanwhile. */
+    private static void poll(SimulatedInstance instance, int times) {
+        for (int i = 0; i < times; i++) {
+            instance.pollIfPossible();
+        }
     }
 }
