@@ -264,6 +264,17 @@ tests:
           - { labels: '{alertname="LeasePartitionsAreIdle",name="tenants"}', value: 1 }
           - { labels: '{alertname="LeasePartitionsAreIdle",name="mail"}', value: 1 }
 
+  - name: The commits of partition 5 keep failing, and its work begins again each time
+    interval: 1m
+    input_series:
+      - { series: 'lease_partitions_problem{name="feeds",instance="a",partition="5",kind="commits_fail"}', values: '1 stale _ 1 stale' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="LeasePartitionHasProblem",name="feeds",instance="a"}', value: 1 }
+      - { expr: *firing, eval_time: 15m }
+
   - name: An action for partition 3 is slow for a minute, and the checkpoints of partition 7 are lost for twenty
     interval: 1m
     input_series:

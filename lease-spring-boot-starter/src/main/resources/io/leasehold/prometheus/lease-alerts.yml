@@ -133,7 +133,10 @@ groups:
 
       # An instance has at most 20 of these series for each lease.
       - alert: LeasePartitionHasProblem
-        expr: lease_partitions_problem == 1
+        # Failing commits show only briefly, because the work begins again.
+        expr: |
+          lease_partitions_problem == 1
+          or max_over_time(lease_partitions_problem{kind="commits_fail"}[10m]) == 1
         for: 2m
         labels:
           severity: warning
