@@ -9,8 +9,6 @@ import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +55,8 @@ public final class Partitions implements AutoCloseable {
         /**
          * Stops the work on a partition, and returns only when it has stopped. Another instance may begin then. If this throws,
          * the work is assumed to go on, and this is called again. Its transactions aren't fenced, because it also has to
-         * run after the partition was lost.
+         * run after the partition was lost. A commit then throws, as it does after an edit of the partition's record. Catch that
+         * exception, or the partition can't begin here again.
          *
          * @param partition the partition
          */
@@ -100,6 +99,7 @@ public final class Partitions implements AutoCloseable {
     private final int weight;
     private final Function<LeaseSettings, Stores> stores;
     private final Handler handler;
+    private final ForEach forEach = new ForEach();
     private Consumer<LeaderLease> preparation = lease -> {};
     private Transactions transactions = Transactions.NONE;
     private Supplier<String> note = () -> "";
@@ -108,7 +108,6 @@ public final class Partitions implements AutoCloseable {
     private boolean wantsRecords = true;
     private Duration stuckAfter = Duration.ofMinutes(1);
     private boolean started;
-    private volatile int firstToSubmit;
     private volatile @Nullable Poller poller;
     private volatile Renewals renewals = new Renewals(List.of(), 0);
 
@@ -315,21 +314,7 @@ public final class Partitions implements AutoCloseable {
      * @param action what to do; partitions that are to go away meanwhile are left out
      */
     public void forEach(Consumer<Partition> action) {
-        RuntimeException failure = null;
-        for (Partition partition : held()) {
-            try {
-                partition.owned().run(action);
-            } catch (RuntimeException e) {
-                if (failure == null) {
-                    failure = e;
-                } else if (failure != e) {
-                    failure.addSuppressed(e);
-                }
-            }
-        }
-        if (failure != null) {
-            throw failure;
-        }
+        forEach.run(held(), action);
     }
 
     /**
@@ -346,15 +331,7 @@ public final class Partitions implements AutoCloseable {
      *     that partition
      */
     public void forEach(Executor executor, Consumer<Partition> action) {
-        List<Partition> held = new ArrayList<>(held());
-        // Otherwise an executor with a short queue would never get the higher partitions.
-        int first = firstToSubmit;
-        held.sort(Comparator.comparing(partition -> partition.number() < first));
-        for (Partition partition : held) {
-            firstToSubmit = partition.number();
-            partition.owned().submit(executor, action);
-        }
-        firstToSubmit = first;
+        forEach.submit(held(), executor, action);
     }
 
     /**
@@ -385,8 +362,8 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * The partitions whose work doesn't go on at this instance. Costs no I/O. A partition that has gone to another instance
-     * because it can't begin here is listed until another one has begun here, for 36 renew intervals at most.
+     * The partitions whose work doesn't go on at this instance. Costs no I/O. A partition that has moved away because it
+     * can't begin here stays listed until any partition begins here, or for 36 renew intervals.
      *
      * @return a snapshot, in the order of the partitions' numbers
      */

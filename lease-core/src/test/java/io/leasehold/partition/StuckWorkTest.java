@@ -182,8 +182,9 @@ class StuckWorkTest {
         Partitions partitions = cluster.start();
         awaitHeld(partitions, COUNT);
         List<Runnable> queue = new ArrayList<>();
-        List<Partition> done = new ArrayList<>();
-        Consumer<Partition> action = done::add;
+        List<Partition> polled = new ArrayList<>();
+        List<Partition> cleaned = new ArrayList<>();
+        List<Consumer<Partition>> jobs = List.of(polled::add, cleaned::add);
         Executor limited = task -> {
             if (queue.size() == 2) {
                 throw new RejectedExecutionException();
@@ -192,13 +193,16 @@ class StuckWorkTest {
         };
 
         for (int call = 0; call < COUNT / 2; call++) {
-            assertThatThrownBy(() -> partitions.forEach(limited, action))
-                    .isInstanceOf(RejectedExecutionException.class);
-            queue.forEach(Runnable::run);
-            queue.clear();
+            for (Consumer<Partition> job : jobs) {
+                assertThatThrownBy(() -> partitions.forEach(limited, job))
+                        .isInstanceOf(RejectedExecutionException.class);
+                queue.forEach(Runnable::run);
+                queue.clear();
+            }
         }
 
-        assertThat(done).isEqualTo(partitions.held());
+        assertThat(polled).isEqualTo(partitions.held());
+        assertThat(cleaned).isEqualTo(partitions.held());
     }
 
     @Test
