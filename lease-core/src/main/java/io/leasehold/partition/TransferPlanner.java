@@ -84,11 +84,11 @@ final class TransferPlanner {
         return receivers;
     }
 
-    /** Work that is slow to stop delays the next transfers by one poll at most. */
+    /** Work that is slow to stop, or fails to, delays the next transfers by one poll at most. */
     private int stopping() {
         return (int) runner.all().stream()
                 .filter(partition -> partition.is(Stage.ENDING)
-                        ? partition.inStageNs() < setup.pollNs()
+                        ? partition.endFailure() == null && partition.inStageNs() < setup.pollNs()
                         : partition.is(Stage.STOPPED) && !partition.stays())
                 .count();
     }

@@ -63,6 +63,7 @@ final class PartitionProgressMutants {
                         "TransferPlanner.java",
                         "STOPS_AT_ONCE = 20",
                         "STOPS_AT_ONCE = 10_000"),
+                changed("FAILING_ENDS_ARE_AWAITED", "TransferPlanner.java", "partition.endFailure() == null &&", ""),
                 changed("THE_RECEIVER_IS_NOT_AWAITED", "TransferPlanner.java", "- arriving(view, announced)", ""),
                 changed(
                         "THE_RECEIVER_IS_AWAITED_FOR_EVER",

@@ -145,6 +145,16 @@ class FailingWorkTest {
     }
 
     @Test
+    void aWholeBatchThatCannotEndHoldsBackNoOtherTransfer() {
+        World world = world(100, 1);
+        world.calm = true;
+        world.instances.get(0).cannotEnd = partition -> partition >= 80;
+        SimulatedInstance second = world.join(1);
+        world.rounds(ENOUGH);
+        assertThat(second.held()).hasSize(30);
+    }
+
+    @Test
     void aStateThatCannotBeReadKeepsNoInstanceFromTakingOverAnother() {
         World world = world(9, 3);
         SimulatedInstance first = world.instances.get(0);
