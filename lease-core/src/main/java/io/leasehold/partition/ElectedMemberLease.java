@@ -43,6 +43,11 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
         public TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
             return state().ofPartition(name, epoch, record, onSurrender);
         }
+
+        @Override
+        public void requestVerification(TermState record) {
+            ((FencedState) record).requestVerification();
+        }
     }
 
     private final int number;

@@ -76,6 +76,9 @@ interface MemberLease {
 
         /** The state in a partition's record. See {@link io.leasehold.internal.state.FencedState#ofPartition}. */
         TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender);
+
+        /** Checks in the background that the store still has the last write of a state from {@link #stateIn}. */
+        void requestVerification(TermState record);
     }
 
     /** Receives the events of all member leases. */

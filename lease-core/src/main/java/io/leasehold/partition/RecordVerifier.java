@@ -59,12 +59,12 @@ final class RecordVerifier {
         }
     }
 
-    /** Also rewrites a record with other entries. The cause may be a running commit, and then the write changes nothing. */
+    /** Other entries may come from a running commit. Only the record's session can tell that from an edit. */
     private static boolean isMissing(OwnedPartition partition) {
         PartitionRecord record = Objects.requireNonNull(partition.record());
         Map<String, String> stored = record.store().snapshot();
         if (!stored.isEmpty() && !stored.equals(record.state().acknowledged())) {
-            rewrite(partition);
+            partition.term().requestVerification(record.state());
         }
         return stored.isEmpty();
     }

@@ -127,6 +127,19 @@ class LostDataTest {
         assertThat(world.shares()).containsExactly(3);
     }
 
+    /** A write would fail the partition's open transaction at repeatable read. */
+    @Test
+    void aCommitDuringTheCheckOfARecordCausesNoFurtherWrite() {
+        World world = world(1, 1, Mode.RECORDS);
+        SimulatedInstance instance = world.instances.get(0);
+        instance.isIdle = true;
+        SimulatedRow record = world.record(0);
+        long before = Objects.requireNonNull(record.now).sequence();
+        record.duringRead = () -> instance.rebalancer.held().get(0).state().commit("position", "5");
+        world.rounds(2 * World.INTERVAL);
+        assertThat(Objects.requireNonNull(record.now).sequence()).isEqualTo(before + 1);
+    }
+
     @Test
     void aTermWhoseStateIsDamagedTakesNothing() {
         World world = world(2, 1, Mode.SHARED);

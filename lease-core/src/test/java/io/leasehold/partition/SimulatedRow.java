@@ -44,6 +44,9 @@ final class SimulatedRow {
     @Nullable
     StateRecord before;
 
+    /** Runs once, before the next read returns what it has found. */
+    Runnable duringRead = () -> {};
+
     private @Nullable Runnable delayed;
 
     SimulatedRow(World world, int number) {
@@ -56,7 +59,11 @@ final class SimulatedRow {
         return new ConditionalStateStore() {
             @Override
             protected @Nullable StateRecord read() {
-                return now;
+                StateRecord found = now;
+                Runnable meanwhile = duringRead;
+                duringRead = () -> {};
+                meanwhile.run();
+                return found;
             }
 
             @Override

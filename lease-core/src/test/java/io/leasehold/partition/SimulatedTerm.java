@@ -75,6 +75,11 @@ final class SimulatedTerm implements MemberLease.Term {
         return new State(record, onSurrender);
     }
 
+    @Override
+    public void requestVerification(TermState record) {
+        ((State) record).fenced(StateSession::verify);
+    }
+
     private final class State implements TermState {
         private final StateSession session;
         private final Consumer<SurrenderReason> onSurrender;
@@ -109,13 +114,17 @@ final class SimulatedTerm implements MemberLease.Term {
                 return;
             }
             instance.pauseInCommit();
+            fenced(open -> open.write(before -> {
+                Map<String, String> next = new HashMap<>(before);
+                removals.forEach(next::remove);
+                next.putAll(written);
+                return next;
+            }));
+        }
+
+        private void fenced(Consumer<StateSession> call) {
             try {
-                session.write(before -> {
-                    Map<String, String> next = new HashMap<>(before);
-                    removals.forEach(next::remove);
-                    next.putAll(written);
-                    return next;
-                });
+                call.accept(session);
             } catch (StateFenceException e) {
                 onSurrender.accept(e.isForeignChange() ? SurrenderReason.STATE_CHANGED : SurrenderReason.FENCED);
                 throw new NotHolderException("fenced");
