@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import io.leasehold.internal.election.CachingLeaseStore;
 import io.leasehold.partition.MemberLease.Heartbeat;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An old answer is safe only because a claim is a conditional write. A store without one, such as the file store, is
  * therefore always read.
  */
-final class PolledLeaseStore implements LeaseStore {
+final class PolledLeaseStore implements CachingLeaseStore {
     private final LeaseStore store;
     private final Runnable onNewHolder;
 
@@ -32,6 +33,7 @@ final class PolledLeaseStore implements LeaseStore {
 
     private final AtomicBoolean notified = new AtomicBoolean();
     private volatile Heartbeat heartbeat = Heartbeat.UNUSED;
+    private volatile boolean lastReadWasCached;
     private volatile @Nullable String claimant;
     private volatile Runnable wakeElection = () -> {};
 
@@ -74,10 +76,17 @@ final class PolledLeaseStore implements LeaseStore {
     @Override
     public LeaseSnapshot read() throws LeaseStoreException {
         LeaseSnapshot found = polled.getAndSet(null);
-        if (notified.getAndSet(false)) {
+        boolean hasChanged = notified.getAndSet(false);
+        lastReadWasCached = found != null && !hasChanged;
+        if (hasChanged) {
             return observe(unlessOutdated(store.readAll(List.of(store)).get(0)));
         }
         return found != null ? found : observe(store.read());
+    }
+
+    @Override
+    public boolean lastReadWasCached() {
+        return lastReadWasCached;
     }
 
     /** A cache that stays behind would make the lease seem to change back and forth, and never to expire. */

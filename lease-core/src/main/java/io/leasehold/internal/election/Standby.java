@@ -83,6 +83,11 @@ final class Standby {
         if (isYielding() || waitNs > 0) {
             return pollAgainWithin(memory.letsOthersGoFirst() ? waitNs : expiresInNs);
         }
+        // The leader may have renewed or released since. A refused claim would then cost a ttl, because its epoch
+        // counts as lost.
+        if (!isFree(found) && candidate.store() instanceof CachingLeaseStore cache && cache.lastReadWasCached()) {
+            return new Next.Stay(0);
+        }
         return compareWithState(found, beforeRead);
     }
 

@@ -11,7 +11,7 @@ import io.leasehold.store.WriteOutcome;
 import java.util.Optional;
 
 /** A lease store whose reads, writes and looks after a write fail when a test says so, and that counts its calls. */
-public final class FaultyLeaseStore extends HookedLeaseStore {
+public final class FaultyLeaseStore extends HookedLeaseStore implements CachingLeaseStore {
     /** What becomes of a write. */
     public enum Write {
         PASSES,
@@ -26,8 +26,16 @@ public final class FaultyLeaseStore extends HookedLeaseStore {
     boolean readsFail;
     public Write write = Write.PASSES;
 
+    private final LeaseStore wrapped;
+
     FaultyLeaseStore(LeaseStore store) {
         super(store);
+        this.wrapped = store;
+    }
+
+    @Override
+    public boolean lastReadWasCached() {
+        return wrapped instanceof CachingLeaseStore cache && cache.lastReadWasCached();
     }
 
     @Override
