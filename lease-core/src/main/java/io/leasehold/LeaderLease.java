@@ -259,6 +259,11 @@ public final class LeaderLease implements AutoCloseable {
         return lease != null && lease.isHeld() ? Optional.of(lease) : Optional.empty();
     }
 
+    /** {@return whether this lease has a state store} */
+    public boolean keepsState() {
+        return stateStore != null;
+    }
+
     /**
      * {@return a view of the state that uses the current term at each call} If work may outlive its term, use {@link
      * Lease#state()}, which stops working when that term ends.

@@ -56,6 +56,7 @@ final class OwnedPartition {
     private volatile @Nullable Partition partition;
     private volatile @Nullable PartitionRecord record;
     private volatile @Nullable String endFailure;
+    private volatile @Nullable String givenUpBecause;
     private volatile boolean ending;
     private volatile boolean revoked;
 
@@ -153,6 +154,20 @@ final class OwnedPartition {
     /** Asks the work to stop. If the partition stays here, it then begins again with a new epoch. */
     void stop() {
         ending = true;
+    }
+
+    void giveUp(String reason) {
+        if (!isEnding()) {
+            givenUpBecause = reason;
+            stop();
+            setup.requestPoll().run();
+        }
+    }
+
+    /** Null unless the application has given the partition up. */
+    @Nullable
+    String givenUpBecause() {
+        return givenUpBecause;
     }
 
     /** Another instance has fenced the record, so {@link #isHeld()} is false at once. */

@@ -51,6 +51,16 @@ public final class Partition {
         return state;
     }
 
+    /**
+     * Stops the work on this partition because it keeps failing here, and returns at once. The partition goes to another instance
+     * if one accepts it. Otherwise its work begins here again. Does nothing if the work already has to stop.
+     *
+     * @param reason shown in {@link Partitions#problems()}
+     */
+    public void giveUp(String reason) {
+        owned.giveUp(reason);
+    }
+
     @Override
     public String toString() {
         return owned.toString();

@@ -26,6 +26,8 @@ public record PartitionProblem(int partition, Kind kind, String description) {
         /** The partition's record is missing. The work waits until it is restored or the checkpoints are replaced. */
         CHECKPOINTS_LOST,
         /** The newest assignment is missing. The work waits for a ttl, because another instance may still be doing it. */
-        ASSIGNMENT_LOST
+        ASSIGNMENT_LOST,
+        /** The application has called {@link Partition#giveUp}. The partition goes to another instance if one accepts it. */
+        WORK_FAILS
     }
 }

@@ -5,6 +5,7 @@ import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.partition.Assignment.Layout;
 import io.leasehold.partition.MemberLease.Term;
 import io.leasehold.partition.OwnedPartition.Stage;
+import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.state.StateStore;
 import java.util.Collection;
 import java.util.List;
@@ -152,7 +153,7 @@ final class PartitionRunner {
             LOG.warn("{}: the work stops ({}), and begins again from the stored checkpoints", partition, reason);
         }
         if (isNews && reason == SurrenderReason.STATE_UNAVAILABLE) {
-            failures.commitsFail(partition.number());
+            failures.refuse(partition.number(), Kind.COMMITS_FAIL, "The checkpoints can't be written here", "");
         }
         setup.requestPoll().run();
     }
@@ -203,6 +204,10 @@ final class PartitionRunner {
     private void end(OwnedPartition partition) {
         try {
             setup.handler().end(Objects.requireNonNull(partition.partition()));
+            String reason = partition.givenUpBecause();
+            if (reason != null) {
+                failures.refuse(partition.number(), Kind.WORK_FAILS, "The work keeps failing here", " " + reason);
+            }
             partition.seal();
             partition.advance(Stage.ENDING, Stage.STOPPED);
             setup.requestPoll().run();

@@ -71,14 +71,11 @@ final class StartFailures {
         }
     }
 
-    /** Commits have already been retried for long, so the partition is refused at once. */
-    synchronized void commitsFail(int partition) {
+    /** Refuses a partition at once, after a failure that has already been retried for long. */
+    synchronized void refuse(int partition, Kind kind, String problem, String detail) {
         refusedAtNs = setup.nowNs();
         recovered = false;
-        failures.put(
-                partition,
-                new Failure(
-                        ATTEMPTS, refusedAtNs, Kind.COMMITS_FAIL, "The checkpoints can't be written here" + HANDED_ON));
+        failures.put(partition, new Failure(ATTEMPTS, refusedAtNs, kind, problem + HANDED_ON + detail));
     }
 
     synchronized void succeeded(int partition) {

@@ -126,6 +126,22 @@ class FailingWorkTest {
     }
 
     @Test
+    void aPartitionThatTheApplicationGivesUpGoesToAnotherInstance() {
+        World world = world(4, 2);
+        SimulatedInstance first = world.instances.get(0);
+        Partition failing = first.rebalancer.held().get(0);
+
+        failing.giveUp("The feed refuses this host.");
+        world.rounds(2 * World.INTERVAL);
+
+        assertThat(world.instances.get(1).held()).contains(failing.number());
+        assertThat(first.rebalancer.problems()).singleElement().satisfies(problem -> {
+            assertThat(problem.kind()).isEqualTo(Kind.WORK_FAILS);
+            assertThat(problem.description()).endsWith("The feed refuses this host.");
+        });
+    }
+
+    @Test
     void aPartitionThatCannotEndStaysAndTheOthersMove() {
         World world = world(8, 1);
         SimulatedInstance first = world.instances.get(0);
