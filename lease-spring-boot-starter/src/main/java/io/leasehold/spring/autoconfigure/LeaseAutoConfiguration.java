@@ -7,12 +7,14 @@ import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
+import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
@@ -103,6 +105,13 @@ public final class LeaseAutoConfiguration {
             ObjectProvider<LeaderLifecycle> leases,
             ObjectProvider<ListenerSource> sources) {
         return LeaderLifecycle.holdingBack(context, leaderOnly, leases, sources);
+    }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    Streams leaseStreams(ConfigurableListableBeanFactory beans, Leases leases) {
+        return new Streams(beans, leases::forStreams);
     }
 
     @Bean

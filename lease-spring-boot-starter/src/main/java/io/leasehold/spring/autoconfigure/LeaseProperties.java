@@ -38,6 +38,7 @@ import org.springframework.boot.convert.DurationUnit;
  * @param listeners Listener ids and bean names of the containers that run on the leader only, or "*" for all. Defaults to none.
  * @param startAttempts How often a listener that fails is started before another instance gets the lease.
  * @param onListenerStop What the leader does when the application stops a listener that follows the lease.
+ * @param silenceTimeout How long a stream may go without an event or a keep-alive before it reconnects. 0 for no limit.
  * @param detectCrashes Whether a standby takes over before the ttl if the process of the leader has ended. Turn it off if
  *     processes or running machines are cloned.
  * @param spread Whether the instances know each other: they share several leases, and the live page shows who could take over.
@@ -66,6 +67,7 @@ record LeaseProperties(
         @DefaultValue List<String> listeners,
         @DefaultValue("5") int startAttempts,
         @DefaultValue("warn") ListenerStopPolicy onListenerStop,
+        @DurationUnit(ChronoUnit.NANOS) @DefaultValue("5m") Duration silenceTimeout,
         @DefaultValue("true") boolean detectCrashes,
         @DefaultValue("false") boolean spread,
         @DefaultValue("1") int weight,
@@ -165,6 +167,7 @@ record LeaseProperties(
      * @param listeners Listener ids and bean names of the containers that run on the leader of this lease only.
      * @param startAttempts How often a listener that fails is started before another instance gets this lease.
      * @param onListenerStop What the leader does when the application stops a listener that follows this lease.
+     * @param silenceTimeout How long a stream of this lease may go without an event or a keep-alive.
      * @param partitions Number of partitions that are spread over all instances, instead of one leader for all the work.
      * @param stuckAfter How long a call for a partition of this lease may take before it is reported.
      * @param partitionRecords Whether each partition of this lease gets its own record for its checkpoints.
@@ -183,6 +186,7 @@ record LeaseProperties(
             @Nullable List<String> listeners,
             @Nullable Integer startAttempts,
             @Nullable ListenerStopPolicy onListenerStop,
+            @DurationUnit(ChronoUnit.NANOS) @Nullable Duration silenceTimeout,
             @Nullable Integer partitions,
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration stuckAfter,
             @Nullable Boolean partitionRecords,

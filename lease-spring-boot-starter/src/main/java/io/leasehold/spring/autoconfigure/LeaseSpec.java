@@ -110,6 +110,21 @@ record LeaseSpec(
         return Objects.requireNonNull(said(Named::onListenerStop, properties.onListenerStop()));
     }
 
+    Duration silenceTimeout(Environment environment) {
+        Duration timeout = Objects.requireNonNull(said(Named::silenceTimeout, properties.silenceTimeout()));
+        if (!timeout.isZero()
+                && (timeout.compareTo(Duration.ofMillis(100)) < 0 || timeout.compareTo(Duration.ofDays(365)) > 0)) {
+            throw broken(
+                    LeaseConfigurationException.ofSetting(
+                            "silence-timeout",
+                            timeout.toString(),
+                            "it must be between 100 ms and 365 days, or 0",
+                            "Choose a time in that range, with its unit, such as 5m."),
+                    environment);
+        }
+        return timeout;
+    }
+
     int partitions() {
         return Objects.requireNonNull(Objects.requireNonNull(own).partitions());
     }

@@ -6,6 +6,8 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.internal.stream.StreamLease;
+import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -107,7 +109,8 @@ final class Leases {
                 settings(name),
                 spec(name).partitions(),
                 new Partitions.Stores(firstLease, firstState),
-                BeanHandler.of(name, properties.partitioned(), context));
+                context.getBean(Streams.class)
+                        .handlerOf(name, BeanHandler.of(name, properties.partitioned(), context)));
         spec(name).configure(partitions, context.getEnvironment());
         return partitions;
     }
@@ -172,6 +175,28 @@ final class Leases {
         List<CrashDetector> detectors =
                 context.getBeanProvider(CrashDetector.class).orderedStream().toList();
         return lease -> detectors.forEach(lease::addCrashDetector);
+    }
+
+    /** All leases, as streams need them. */
+    List<StreamLease> forStreams() {
+        Stream<StreamLease> withLeader = context.getBeanProvider(LeaderLifecycle.class).stream()
+                .map(lifecycle -> forStreams(lifecycle.lease().settings(), lifecycle.lease()));
+        // Creates lazy beans, which then take the handler of their streams.
+        Stream<StreamLease> partitioned = context.getBeanProvider(Partitions.class).stream()
+                .map(Partitions::name)
+                .filter(properties::isPartitioned)
+                .map(name -> forStreams(settings(name), null));
+        return Stream.concat(withLeader, partitioned).toList();
+    }
+
+    private StreamLease forStreams(LeaseSettings settings, @Nullable LeaderLease leader) {
+        LeaseSpec spec = spec(properties.leases().containsKey(settings.name()) ? settings.name() : "");
+        return new StreamLease(
+                settings,
+                leader,
+                spec.listeners(),
+                spec.startAttempts(),
+                spec.silenceTimeout(context.getEnvironment()));
     }
 
     PartitionsLifecycle partitionsLifecycle(Partitions partitions) {

@@ -1,6 +1,7 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
@@ -18,15 +19,9 @@ final class SpringTransactions implements Transactions {
 
     /** Lets the current transaction commit only within the state's term, if there is one and it may write. */
     static void fence(@Nullable TermState state, Fencing fencing) {
-        if (state != null && isWriting()) {
+        if (state != null && ThreadTransaction.isWriting()) {
             JoinedCommit unused = JoinedCommit.of(state, fencing);
         }
-    }
-
-    static boolean isWriting() {
-        return TransactionSynchronizationManager.isActualTransactionActive()
-                && TransactionSynchronizationManager.isSynchronizationActive()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     }
 
     @Override
@@ -39,8 +34,7 @@ final class SpringTransactions implements Transactions {
 
     @Override
     public boolean join(TermState state, Map<String, String> entries, Set<String> removals) {
-        if (!TransactionSynchronizationManager.isActualTransactionActive()
-                || !TransactionSynchronizationManager.isSynchronizationActive()) {
+        if (!ThreadTransaction.isActive()) {
             return false;
         }
         if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {

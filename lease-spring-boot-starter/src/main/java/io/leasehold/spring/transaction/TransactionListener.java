@@ -3,6 +3,7 @@ package io.leasehold.spring.transaction;
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.spring.internal.WorkNotifier;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -108,7 +109,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     private void fence(Lease term) {
         if (term.keepsState() && term.state() instanceof Transactions.TermState state) {
             SpringTransactions.fence(state, fencing.get());
-        } else if (SpringTransactions.isWriting()) {
+        } else if (ThreadTransaction.isWriting()) {
             fencing.get().warn(NotFenced.NO_DATABASE);
             TransactionSynchronizationManager.registerSynchronization(new TermCheck(term));
         }

@@ -5,6 +5,8 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.stream.Streams;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -32,12 +34,20 @@ final class ContainerAssignment {
     ContainerAssignment(
             ApplicationContext context,
             List<ListenerSource> sources,
+            List<ManagedLease> leases,
             Function<ListenerContainer, ContainerAdapter> adapters) {
         this.context = context;
         this.adapters = adapters;
-        List<ListenerContainer> all = sources.stream()
-                .<ListenerContainer>flatMap(ListenerSource::containers)
-                .toList();
+        List<ListenerContainer> all = new ArrayList<>();
+        sources.forEach(source -> source.containers().forEach(all::add));
+        Streams streams = context.getBeanProvider(Streams.class).getIfAvailable();
+        for (ManagedLease lease : leases) {
+            for (ListenerContainer stream :
+                    streams == null ? List.<ListenerContainer>of() : streams.containersOf(lease.name())) {
+                all.add(stream);
+                assigned.put(stream.name(), lease);
+            }
+        }
         for (ListenerContainer container : all) {
             if (matchesWildcard(container) && found.putIfAbsent(container.name(), container) != null) {
                 ambiguous.add(container.name());
@@ -45,6 +55,8 @@ final class ContainerAssignment {
         }
         // A listener's id takes precedence over the bean name of a flow or an endpoint that "*" doesn't select.
         all.forEach(container -> found.putIfAbsent(container.name(), container));
+        // A stream follows its lease without being named, but its name has to be unambiguous too.
+        Map.copyOf(assigned).forEach((name, lease) -> assignOne(lease, name));
     }
 
     void assign(ManagedLease lease, Collection<String> names) {

@@ -6,6 +6,7 @@ import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.stream.StreamStatus;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +64,8 @@ public final class ContainerGroup {
     }
 
     public ListenersStatus status() {
+        List<StreamStatus> streams =
+                containers.values().stream().flatMap(ManagedContainer::stream).toList();
         return new ListenersStatus(
                 progress.stage(),
                 progress.since(),
@@ -71,8 +75,13 @@ public final class ContainerGroup {
                         + containers.values().stream()
                                 .mapToInt(ManagedContainer::inFlight)
                                 .sum(),
-                progress.startFailure(),
-                progress.startFailures(),
+                Stream.concat(
+                                Stream.ofNullable(progress.startFailure()),
+                                streams.stream().flatMap(stream -> Stream.ofNullable(stream.failure())))
+                        .findFirst()
+                        .orElse(null),
+                progress.startFailures()
+                        + streams.stream().mapToLong(StreamStatus::failures).sum(),
                 refused.sum(),
                 admission.skippedCalls());
     }

@@ -238,8 +238,8 @@ public final class ContainerRegistry
         if (known == null) {
             known = sources.orderedStream().toList();
         }
-        ContainerAssignment assignment = new ContainerAssignment(context, known, adapters);
         List<ManagedLease> leases = this.leases.get();
+        ContainerAssignment assignment = new ContainerAssignment(context, known, leases, adapters);
         for (ManagedLease lease : leases) {
             assignment.assign(lease, lease.listenerNames());
             assignment.assign(lease, leaderOnly.listenersOf(lease.group().admission()));

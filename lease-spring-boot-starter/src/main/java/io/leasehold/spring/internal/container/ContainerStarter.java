@@ -15,7 +15,6 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.backoff.BackOffExecution;
-import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
  * Starts the containers for one term, in parallel. A container that fails is stopped and retried. The back-off begins at the
@@ -44,14 +43,7 @@ final class ContainerStarter {
         this.attempts = attempts;
         this.timeout = settings.ttl();
         this.onFailure = onFailure;
-        this.pauses = backOff(settings);
-    }
-
-    static BackOffExecution backOff(LeaseSettings settings) {
-        ExponentialBackOff backOff =
-                new ExponentialBackOff(settings.retryDelay().toMillis(), 2);
-        backOff.setMaxInterval(settings.ttl().toMillis());
-        return backOff.start();
+        this.pauses = Waits.backOff(settings);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.container;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.spring.ListenerStopPolicy;
+import io.leasehold.spring.internal.Waits;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -78,7 +79,7 @@ final class ContainerSupervisor {
         private State state;
         private long sinceNs;
         private int failures;
-        private BackOffExecution backOff = ContainerStarter.backOff(settings);
+        private BackOffExecution backOff = Waits.backOff(settings);
         private long pauseNs;
         private CompletableFuture<Void> restart = CompletableFuture.completedFuture(null);
 
@@ -130,7 +131,7 @@ final class ContainerSupervisor {
                 enter(State.RUNNING, nowNs);
             } else if (failures > 0 && hasLastedATtl(nowNs)) {
                 failures = 0;
-                backOff = ContainerStarter.backOff(settings);
+                backOff = Waits.backOff(settings);
             }
         }
 

@@ -1,11 +1,14 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.stream.StreamLifecycle;
+import io.leasehold.spring.internal.stream.StreamStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +54,11 @@ final class ManagedContainer {
     @Nullable
     String failure() {
         return container.failure();
+    }
+
+    /** Empty unless the container is a stream, which reconnects by itself. */
+    Stream<StreamStatus> stream() {
+        return container.lifecycle() instanceof StreamLifecycle stream ? Stream.of(stream.status()) : Stream.empty();
     }
 
     int inFlight() {

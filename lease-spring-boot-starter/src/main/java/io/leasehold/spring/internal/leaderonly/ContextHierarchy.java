@@ -2,6 +2,8 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
+import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import java.util.Optional;
@@ -86,6 +88,13 @@ public final class ContextHierarchy {
 
     /** Doesn't refuse the context, because test slices leave the starter out. */
     static void warnIfUnguarded(ApplicationContext context) {
+        String[] streams = context.getBeanNamesForType(LeaderStream.class, false, false);
+        if (streams.length > 0 && context.getBeanNamesForType(Streams.class, false, false).length == 0) {
+            LOG.warn(
+                    "The streams {} don't run, because their application context has no lease. To run them on a single"
+                            + " instance, set lease.store=none instead of lease.enabled=false",
+                    List.of(streams));
+        }
         findUnguarded(context)
                 .ifPresent(type -> LOG.warn(
                         "The @LeaderOnly methods of {} run on every instance, because neither their application context nor"

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.UnsuitableListenerException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -70,6 +71,11 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
         return !ListenerAnnotations.on(method).isEmpty();
     }
 
+    private boolean readsStream() {
+        return LeaderStream.class.isAssignableFrom(type)
+                && List.of(method.getParameterTypes()).equals(List.of(LeaderStream.Reading.class));
+    }
+
     boolean isAsync() {
         return annotations().isPresent(Async.class) || AnnotatedElementUtils.hasAnnotation(type, Async.class);
     }
@@ -78,9 +84,12 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
         return annotations().isPresent(Scheduled.class);
     }
 
-    /** Whether each call is checked. For listeners and {@code @Bean} methods, only the container is controlled. */
+    /** Whether each call is checked. For listeners, streams and {@code @Bean} methods, only the container is controlled. */
     boolean isAdvised() {
-        return annotation() != null && !isListener() && !annotations().isPresent(Bean.class);
+        return annotation() != null
+                && !isListener()
+                && !readsStream()
+                && !annotations().isPresent(Bean.class);
     }
 
     void requireAdvisable() {

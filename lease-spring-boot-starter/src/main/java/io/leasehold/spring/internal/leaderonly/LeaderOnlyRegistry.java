@@ -100,6 +100,7 @@ public final class LeaderOnlyRegistry {
 
     /** Registers a bean that is being created, and returns whether it is annotated. */
     public boolean add(String name, Class<?> type) {
+        sources.requireNoStreamInChild(name, type);
         if (!AnnotationUtils.isCandidateClass(type, LeaderOnly.class)) {
             return false;
         }

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.HandlerSources;
 import io.leasehold.spring.internal.HandlerSources.Handler;
@@ -63,6 +64,15 @@ final class MessageSources {
         follow(ListenerAnnotations.requireIds(element, values), lease);
     }
 
+    /** A stream in a child context would never run. */
+    void requireNoStreamInChild(String name, Class<?> type) {
+        if (inChild && LeaderStream.class.isAssignableFrom(type)) {
+            throw new UnsuitableListenerException(
+                    "The stream '" + name + "' is in a child context, and can't follow a lease of the parent context.",
+                    "Move the stream to the parent context, or exclude LeaseAutoConfiguration from the parent.");
+        }
+    }
+
     /** Finds the sources of a bean that is created after the start. */
     void findIfLate(AnnotatedBean bean) {
         if (started) {
@@ -100,7 +110,8 @@ final class MessageSources {
 
     /** The handlers of an annotated class aren't advised and skip nothing. A missing source is an error only without other work. */
     private void findSourcesOfClass(AnnotatedBean bean, List<LeaderOnlyMethod> all, String lease, boolean complete) {
-        boolean hasOtherWork = !ListenerAnnotations.on(bean.type()).isEmpty()
+        boolean hasOtherWork = LeaderStream.class.isAssignableFrom(bean.type())
+                || !ListenerAnnotations.on(bean.type()).isEmpty()
                 || all.stream().anyMatch(method -> method.annotation() != null);
         boolean effective = hasOtherWork;
         for (LeaderOnlyMethod method : all) {
@@ -132,7 +143,7 @@ final class MessageSources {
                 : null;
         LeaderOnly annotation =
                 factory == null ? null : AnnotatedElementUtils.findMergedAnnotation(factory, LeaderOnly.class);
-        if (factory == null || annotation == null) {
+        if (factory == null || annotation == null || beans.isTypeMatch(name, LeaderStream.class)) {
             return;
         }
         Handler handler = new Handler(name, factory.getDeclaringClass(), factory, true);

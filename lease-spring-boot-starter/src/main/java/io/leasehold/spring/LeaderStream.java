@@ -1,0 +1,104 @@
+package io.leasehold.spring;
+
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+
+/**
+ * Reads a source that can resume from a position, such as an event feed or a change stream. Every bean of this type runs on the
+ * leader only, on a thread of its own. With a partitioned lease, it runs once for each partition.
+ *
+ * <pre>{@code
+ * @Bean
+ * LeaderStream orders(Feed feed, OrderService orders) {
+ *     return reading -> {
+ *         for (Event event : reading.closeOnStop(feed.open(reading.position()))) {
+ *             reading.handle(event.id(), () -> orders.process(event));
+ *         }
+ *     };
+ * }
+ * }</pre>
+ *
+ * <p>Guaranteed: no event is skipped, and the lease is released only after the running event. If the state is in the database of
+ * the application's transaction manager, an event's work in that database commits exactly once. Not guaranteed: that other work
+ * is done only once, or that code outside {@link Reading#handle} stops with the term.
+ *
+ * <p>The position is the entry {@code stream.<bean name>} of the state. With several leases, name the stream's lease with
+ * {@code @LeaderOnly} or {@code @Qualifier} on the bean.
+ */
+@FunctionalInterface
+public interface LeaderStream {
+    /**
+     * Opens the source at {@link Reading#position()}, and passes each event to {@link Reading#handle}. Blocks for as long as the
+     * source is open. After it has returned or thrown, it is called again with a new reading, after a back-off. Calls for
+     * different partitions run concurrently.
+     *
+     * @param reading valid for this call only
+     * @throws Exception if the source fails; after {@code lease.start-attempts} failures in a row, another instance takes over
+     */
+    void read(Reading reading) throws Exception;
+
+    /**
+     * One connection of a stream to its source. It ends when {@link #read} returns, an event fails, the source is silent for
+     * {@code lease.silence-timeout}, or the term ends. The methods that change the position then throw {@link
+     * CancellationException}. Thread-safe: events of several threads are handled one after the other.
+     */
+    interface Reading {
+        /** {@return the last committed position, or empty if there is none} The source has to continue after it. */
+        Optional<String> position();
+
+        /**
+         * Closes a connection when this reading ends, which has to make a blocked {@link #read} return. Each connection is
+         * closed on a thread of its own. If {@code read} still blocks, its thread is interrupted.
+         *
+         * @param <C> the connection's type
+         * @param connection the socket, call, cursor or client
+         * @return the connection
+         * @throws CancellationException if this reading has ended; the connection is closed
+         */
+        <C extends AutoCloseable> C closeOnStop(C connection);
+
+        /**
+         * Runs the work on this thread, in a new transaction if the application has a transaction manager, and commits the
+         * position with it or after it. For a batch, pass the position of its last event. The work is never interrupted.
+         *
+         * <p>An exception is rethrown and ends this reading, even if the caller catches it. The next reading begins at the last
+         * committed position, so the event isn't skipped.
+         *
+         * @param position where to continue after this work; any text, which is never interpreted
+         * @param work the event's work
+         * @throws CancellationException if this reading has ended; the work hasn't run
+         * @throws IllegalStateException if this thread is already in a transaction or an event
+         */
+        void handle(String position, Runnable work);
+
+        /**
+         * Reports a keep-alive that moves the position, and commits the position if it has changed. All events before that
+         * position must have been handled.
+         *
+         * @param position where to continue
+         * @throws CancellationException if this reading has ended
+         */
+        void keepAlive(String position);
+
+        /**
+         * Reports that the source has answered, so that it doesn't count as silent. Needs no I/O.
+         *
+         * @throws CancellationException if this reading has ended
+         */
+        void keepAlive();
+
+        /**
+         * Removes a position that the source no longer knows, and logs a warning. Events can be lost or repeated after this, so
+         * the starter never does it by itself. Open the source again, or return from {@link #read}.
+         *
+         * @throws CancellationException if this reading has ended
+         */
+        void forgetPosition();
+
+        /** {@return the number of the partition to read; 0 if the lease has no partitions} */
+        int partition();
+
+        /** {@return the fencing token of the term, or of the partition} */
+        long epoch();
+    }
+}

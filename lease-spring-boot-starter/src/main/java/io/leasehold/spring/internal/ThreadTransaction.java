@@ -1,0 +1,24 @@
+package io.leasehold.spring.internal;
+
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** The Spring transaction that the current thread is in. Works without spring-tx, which is optional. */
+public final class ThreadTransaction {
+    public static final boolean IS_AVAILABLE = ClassUtils.isPresent(
+            "org.springframework.transaction.support.TransactionSynchronizationManager",
+            ThreadTransaction.class.getClassLoader());
+
+    private ThreadTransaction() {}
+
+    /** Whether there is one that is synchronized with the thread, so that a commit of the state would join it. */
+    public static boolean isActive() {
+        return IS_AVAILABLE
+                && TransactionSynchronizationManager.isActualTransactionActive()
+                && TransactionSynchronizationManager.isSynchronizationActive();
+    }
+
+    public static boolean isWriting() {
+        return isActive() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    }
+}

@@ -1,0 +1,46 @@
+package io.leasehold.spring.internal.stream;
+
+import io.leasehold.partition.Partition;
+import io.leasehold.partition.Partitions;
+import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.state.Transactions;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/** Runs the streams of a lease on each partition, between the calls of the application's own handler. Thread-safe. */
+final class PartitionStreams implements Partitions.Handler {
+    private final Supplier<List<StreamBean>> streams;
+    private final Partitions.Handler application;
+    private final Map<Partition, Map<StreamBean, StreamRunner>> running = new ConcurrentHashMap<>();
+
+    PartitionStreams(Supplier<List<StreamBean>> streams, Partitions.Handler application) {
+        this.streams = streams;
+        this.application = application;
+    }
+
+    @Override
+    public void begin(Partition partition) {
+        application.begin(partition);
+        StreamOwner owner = new StreamOwner(
+                partition.state(),
+                partition.number(),
+                partition::isEnding,
+                event -> LeaderContext.runOnPartition((Transactions.TermState) partition.state(), event),
+                partition::giveUp);
+        for (StreamBean stream : streams.get()) {
+            running.computeIfAbsent(partition, begun -> new ConcurrentHashMap<>())
+                    .put(stream, stream.start(owner));
+        }
+    }
+
+    @Override
+    public void end(Partition partition) {
+        Map<StreamBean, StreamRunner> runners = running.remove(partition);
+        if (runners != null) {
+            runners.forEach(StreamBean::stop);
+        }
+        application.end(partition);
+    }
+}

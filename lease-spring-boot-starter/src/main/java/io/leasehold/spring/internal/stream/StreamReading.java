@@ -1,0 +1,273 @@
+package io.leasehold.spring.internal.stream;
+
+import io.leasehold.internal.InFlight;
+import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.internal.ThreadTransaction;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One call of {@link LeaderStream#read}, on a thread of its own. Once it has ended, it commits nothing more. Thread-safe. */
+final class StreamReading implements LeaderStream.Reading {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
+    private static final Duration BEFORE_INTERRUPT = Duration.ofMillis(100);
+    private static final Duration AFTER_INTERRUPT = Duration.ofMillis(400);
+
+    /** Why a reading has ended. */
+    enum End {
+        RETURNED,
+        READ_FAILED,
+        EVENT_FAILED,
+        SILENT,
+        STOPPED
+    }
+
+    record Ending(End end, @Nullable Throwable cause) {}
+
+    private final StreamBean bean;
+    private final StreamOwner owner;
+    private final String description;
+    private final String key;
+    private final Consumer<StreamReading> onEnd;
+    private final Thread thread;
+    private final ReentrantLock eventLock = new ReentrantLock();
+    private final InFlight events = new InFlight();
+
+    /** Counts the call of {@code read}, and the closing of its connections. */
+    private final InFlight open = new InFlight();
+
+    private final Deque<AutoCloseable> connections = new ArrayDeque<>();
+    private final long begunNs;
+    private volatile long activeNs;
+    private volatile boolean answered;
+    private volatile boolean moved;
+    private volatile @Nullable Ending ending;
+
+    /** @param onEnd called once; must not block */
+    StreamReading(StreamBean bean, StreamOwner owner, String description, Consumer<StreamReading> onEnd) {
+        this.bean = bean;
+        this.owner = owner;
+        this.description = description;
+        this.key = StreamBean.KEY_PREFIX + bean.name;
+        this.onEnd = onEnd;
+        this.begunNs = bean.nowNs();
+        this.activeNs = begunNs;
+        this.thread = bean.setup.readers().newThread(this::read);
+        thread.setName("lease-stream-" + bean.name + (owner.partition() == null ? "" : "-" + owner.partition()));
+    }
+
+    void start() {
+        open.begin();
+        try {
+            thread.start();
+        } catch (RuntimeException | Error noThread) {
+            open.end();
+            end(End.READ_FAILED, noThread);
+        }
+    }
+
+    private void read() {
+        try {
+            bean.stream.read(this);
+            end(End.RETURNED, null);
+        } catch (Throwable failure) {
+            end(End.READ_FAILED, failure);
+        } finally {
+            open.end();
+        }
+    }
+
+    @Override
+    public Optional<String> position() {
+        return owner.state().get(key);
+    }
+
+    @Override
+    public int partition() {
+        return Objects.requireNonNullElse(owner.partition(), 0);
+    }
+
+    @Override
+    public long epoch() {
+        return owner.state().epoch();
+    }
+
+    @Override
+    public <C extends AutoCloseable> C closeOnStop(C connection) {
+        synchronized (this) {
+            if (ending == null) {
+                connections.push(connection);
+                return connection;
+            }
+        }
+        close(connection);
+        throw ended();
+    }
+
+    @Override
+    public void handle(String position, Runnable work) {
+        runEvent(() -> {
+            Objects.requireNonNull(position, "The event has no position");
+            owner.admit()
+                    .accept(() ->
+                            bean.transactions.execute(work, () -> owner.state().commit(key, position)));
+            // Spring only logs an exception of a write that follows the transaction.
+            if (!position().equals(Optional.of(position))) {
+                throw new IllegalStateException("The position of the event wasn't committed");
+            }
+            bean.handled.increment();
+            moved = true;
+        });
+    }
+
+    @Override
+    public void keepAlive(String position) {
+        runEvent(() -> {
+            Objects.requireNonNull(position, "The keep-alive has no position");
+            if (!position().equals(Optional.of(position))) {
+                owner.state().commit(key, position);
+            }
+        });
+    }
+
+    @Override
+    public void keepAlive() {
+        requireOpen();
+        markActive();
+    }
+
+    @Override
+    public void forgetPosition() {
+        runEvent(() -> {
+            if (position().isPresent()) {
+                owner.state().remove(key);
+                bean.forgottenPositions.increment();
+                LOG.warn("{}: the application has given up the position. Events can be lost or repeated", description);
+            }
+        });
+    }
+
+    /** Ends the reading on a failure before it unlocks, so that no later event can move the position past the failed one. */
+    private void runEvent(Runnable event) {
+        if (!events.tryBegin()) {
+            throw ended();
+        }
+        eventLock.lock();
+        try {
+            requireOpen();
+            markActive();
+            if (eventLock.getHoldCount() > 1 || ThreadTransaction.isActive()) {
+                throw new IllegalStateException("The position can't be changed within a transaction or another event."
+                        + " Remove @Transactional from read() and its class: handle() begins the transaction");
+            }
+            event.run();
+            markActive();
+        } catch (Throwable failure) {
+            end(End.EVENT_FAILED, failure);
+            throw failure;
+        } finally {
+            eventLock.unlock();
+            events.end();
+        }
+    }
+
+    private void requireOpen() {
+        if (ending != null || owner.ending().getAsBoolean()) {
+            end(End.STOPPED, null);
+            throw ended();
+        }
+    }
+
+    private CancellationException ended() {
+        return new CancellationException(description + ": this reading has ended");
+    }
+
+    private void markActive() {
+        activeNs = bean.nowNs();
+        answered = true;
+    }
+
+    /** Refuses further events, and begins to close the connections. Only the first call counts. Doesn't block. */
+    void end(End end, @Nullable Throwable cause) {
+        synchronized (this) {
+            if (ending != null) {
+                return;
+            }
+            ending = new Ending(end, cause);
+            // Each on its own thread: closing a reader can block until the socket below it is closed.
+            connections.forEach(this::closeOnWorker);
+            connections.clear();
+        }
+        onEnd.accept(this);
+    }
+
+    private void closeOnWorker(AutoCloseable connection) {
+        open.begin();
+        bean.setup.workers().execute(() -> {
+            try {
+                close(connection);
+            } finally {
+                open.end();
+            }
+        });
+    }
+
+    private void close(AutoCloseable connection) {
+        try {
+            connection.close();
+        } catch (Exception e) {
+            LOG.debug("{}: a connection can't be closed", description, e);
+        }
+    }
+
+    /**
+     * Waits for the running event, and briefly for the thread. To be called after {@link #end}. The interrupt comes only after
+     * the event, because an interrupted commit has an unknown outcome.
+     *
+     * @return false if the thread or a connection is left behind
+     */
+    boolean finish() {
+        events.close();
+        if (open.awaitNone(BEFORE_INTERRUPT)) {
+            return true;
+        }
+        thread.interrupt();
+        return open.awaitNone(AFTER_INTERRUPT);
+    }
+
+    @Nullable
+    Ending ending() {
+        return ending;
+    }
+
+    boolean isInEvent() {
+        return eventLock.isLocked();
+    }
+
+    /** Whether the source has sent an event or a keep-alive. */
+    boolean hasAnswered() {
+        return answered;
+    }
+
+    /** Whether an event has committed. */
+    boolean hasMoved() {
+        return moved;
+    }
+
+    long begunNs() {
+        return begunNs;
+    }
+
+    /** When the reading began, or the last event or keep-alive began or ended. */
+    long activeNs() {
+        return activeNs;
+    }
+}

@@ -1,0 +1,132 @@
+package io.leasehold.spring.internal.stream;
+
+import io.leasehold.internal.Workers;
+import io.leasehold.partition.Partitions;
+import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.ListenerContainer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/** The {@link LeaderStream} beans of an application context. It has none until all singletons exist. Thread-safe. */
+public final class Streams implements SmartInitializingSingleton, DisposableBean {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
+    private static final long POLL_INTERVAL_MS = 50;
+
+    private final ConfigurableListableBeanFactory beans;
+    private final Supplier<List<StreamLease>> leases;
+    private final Set<String> partitioned = ConcurrentHashMap.newKeySet();
+
+    /** Has no thread until there is a stream. */
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(Workers.daemons("lease-streams"));
+
+    private final List<StreamLifecycle> lifecycles = new ArrayList<>();
+    private volatile List<StreamBean> streams = List.of();
+    private LongSupplier nanoTime = System::nanoTime;
+    private boolean found;
+
+    public Streams(ConfigurableListableBeanFactory beans, Supplier<List<StreamLease>> leases) {
+        this.beans = beans;
+        this.leases = leases;
+    }
+
+    /** Replaces the clock, before all singletons exist. */
+    synchronized void setClock(LongSupplier clock) {
+        nanoTime = clock;
+    }
+
+    /** Also called by the container registry, which may run first. */
+    @Override
+    public synchronized void afterSingletonsInstantiated() {
+        if (found) {
+            return;
+        }
+        found = true;
+        List<String> names = Stream.of(beans.getBeanNamesForType(LeaderStream.class))
+                .filter(name -> !ScopedProxyUtils.isScopedTarget(name))
+                .toList();
+        if (names.isEmpty()) {
+            return;
+        }
+        StreamLeases resolver = new StreamLeases(beans, leases.get(), partitioned);
+        StreamBean.Setup setup = new StreamBean.Setup(Set.copyOf(names), nanoTime, readers(), Workers.SHARED);
+        streams = names.stream().map(name -> create(name, resolver, setup)).toList();
+        Future<?> unused =
+                timer.scheduleWithFixedDelay(this::poll, POLL_INTERVAL_MS, POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private StreamBean create(String name, StreamLeases resolver, StreamBean.Setup setup) {
+        LeaderStream stream = beans.getBean(name, LeaderStream.class);
+        StreamLease lease = resolver.of(name, stream);
+        StreamBean bean = new StreamBean(name, stream, lease, EventTransactions.of(name, beans), setup);
+        if (lease.leader() == null) {
+            LOG.info("The stream {} runs on each partition of {}", name, lease.name());
+        } else {
+            lifecycles.add(new StreamLifecycle(bean, lease.leader()));
+        }
+        return bean;
+    }
+
+    private ThreadFactory readers() {
+        ThreadFactory daemons = Workers.daemons("lease-stream");
+        return task -> {
+            Thread thread = daemons.newThread(task);
+            thread.setContextClassLoader(beans.getBeanClassLoader());
+            return thread;
+        };
+    }
+
+    void poll() {
+        try {
+            streams.forEach(StreamBean::poll);
+        } catch (Throwable e) {
+            // An exception would end the polling for good.
+            LOG.warn("Can't check the streams; retrying", e);
+        }
+    }
+
+    /** The containers of the streams that follow a lease without partitions. */
+    public synchronized List<ListenerContainer> containersOf(String lease) {
+        afterSingletonsInstantiated();
+        return lifecycles.stream()
+                .filter(stream -> stream.leaseName().equals(lease))
+                .map(StreamLifecycle::container)
+                .toList();
+    }
+
+    /** Adds the streams of a partitioned lease to the application's handler. */
+    public Partitions.Handler handlerOf(String lease, Partitions.Handler application) {
+        partitioned.add(lease);
+        return new PartitionStreams(
+                () -> streams.stream()
+                        .filter(stream -> stream.lease.name().equals(lease))
+                        .toList(),
+                application);
+    }
+
+    /** Needs no I/O. */
+    public List<StreamStatus> status() {
+        return streams.stream().map(StreamBean::status).toList();
+    }
+
+    @Override
+    public void destroy() {
+        timer.shutdownNow();
+    }
+}

@@ -1,0 +1,453 @@
+package io.leasehold.spring.internal.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaseSettings;
+import io.leasehold.internal.Workers;
+import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.LeaderStream.Reading;
+import io.leasehold.state.LeaderState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** Drives one stream with a clock that moves by hand. The test thread plays the source's callback. */
+@NullMarked
+@ExtendWith(OutputCaptureExtension.class)
+class StreamRunnerTest {
+    private static final Duration TTL = Duration.ofSeconds(30);
+    private static final Duration RETRY = Duration.ofSeconds(1);
+    private static final Duration SILENCE = Duration.ofMinutes(5);
+
+    private record Connection(Reading reading, CompletableFuture<Boolean> open) {}
+
+    private final AtomicLong nowNs = new AtomicLong();
+    private final AtomicBoolean ending = new AtomicBoolean();
+    private final Entries state = new Entries();
+    private final List<String> givenUp = new CopyOnWriteArrayList<>();
+    private final BlockingQueue<Connection> connections = new LinkedBlockingQueue<>();
+    private final List<Running> started = new CopyOnWriteArrayList<>();
+
+    private final LeaderStream blocking = reading -> {
+        CompletableFuture<Boolean> open = new CompletableFuture<>();
+        reading.closeOnStop(() -> open.complete(false));
+        connections.add(new Connection(reading, open));
+        open.get();
+    };
+
+    @AfterEach
+    void stop() {
+        started.forEach(Running::stop);
+    }
+
+    @Test
+    void aNewConnectionContinuesAfterTheLastEvent() throws Exception {
+        Running stream = start(blocking);
+        Connection first = connection();
+        assertThat(first.reading.position()).isEmpty();
+        first.reading.handle("b/ä", () -> {});
+        first.reading.handle("a", () -> {});
+
+        stream.drop(first);
+        stream.advance(RETRY);
+
+        assertThat(connection().reading.position()).contains("a");
+        assertThat(stream.status().handled()).isEqualTo(2);
+    }
+
+    @Test
+    void anEventThatFailsIsNotSkippedEvenIfTheCallerGoesOn() throws Exception {
+        start(blocking);
+        Connection first = connection();
+        first.reading.handle("1", () -> {});
+        AtomicBoolean ran = new AtomicBoolean();
+
+        assertThatThrownBy(() -> first.reading.handle("2", StreamRunnerTest::fail))
+                .isInstanceOf(ArithmeticException.class);
+
+        assertThatThrownBy(() -> first.reading.handle("3", () -> ran.set(true)))
+                .isInstanceOf(CancellationException.class);
+        assertThatThrownBy(() -> first.reading.keepAlive("4")).isInstanceOf(CancellationException.class);
+        assertThatThrownBy(first.reading::forgetPosition).isInstanceOf(CancellationException.class);
+        assertThat(ran).isFalse();
+        assertThat(state.entries()).isEqualTo(Map.of("stream.orders", "1"));
+        assertThat(first.open.join()).isFalse();
+    }
+
+    @Test
+    void anEventOfAnotherThreadWaitsAndIsRefusedAfterAFailure() throws Exception {
+        start(blocking);
+        Reading reading = connection().reading;
+        CompletableFuture<Throwable> second = new CompletableFuture<>();
+        Thread other = new Thread(() -> second.complete(catchThrowable(() -> reading.handle("2", () -> {}))));
+
+        assertThatThrownBy(() -> reading.handle("1", () -> {
+                    other.start();
+                    await().until(() -> other.getState() == Thread.State.WAITING);
+                    fail();
+                }))
+                .isInstanceOf(ArithmeticException.class);
+
+        assertThat(second.join()).isInstanceOf(CancellationException.class);
+        assertThat(state.entries()).isEmpty();
+    }
+
+    @Test
+    void theBackOffDoublesAndRepeatedFailuresGiveUp() throws Exception {
+        Running stream = start(blocking);
+        stream.drop(connection());
+        stream.advance(RETRY);
+        stream.drop(connection());
+        assertThat(stream.status().failure()).contains("attempt 2 of 3: read() threw java.io.IOException");
+
+        stream.advance(RETRY.multipliedBy(2).minusMillis(1));
+        assertThat(stream.status().readings()).isZero();
+        stream.advance(Duration.ofMillis(1));
+        assertThat(stream.status().readings()).isOne();
+        assertThat(stream.status().failure()).isNull();
+        assertThat(givenUp).isEmpty();
+
+        stream.drop(connection());
+        await().until(() -> givenUp.size() == 1);
+        stream.advance(TTL);
+        assertThat(stream.status().readings()).isZero();
+        assertThat(stream.status().failures()).isEqualTo(3);
+    }
+
+    @Test
+    void aSourceThatDropsConnectionsButDeliversIsNotGivenUp() throws Exception {
+        Running stream = start(blocking);
+        for (int i = 0; i < 10; i++) {
+            Connection connection = connection();
+            connection.reading.handle("p" + i, () -> {});
+            stream.drop(connection);
+            stream.advance(RETRY);
+        }
+        assertThat(givenUp).isEmpty();
+    }
+
+    @Test
+    void aQuietSourceThatStaysConnectedForATtlIsNotGivenUp() throws Exception {
+        Running stream = start(blocking);
+        for (int i = 0; i < 10; i++) {
+            Connection connection = connection();
+            connection.reading.keepAlive();
+            stream.advance(TTL);
+            stream.drop(connection);
+            stream.advance(RETRY);
+        }
+        assertThat(givenUp).isEmpty();
+    }
+
+    @Test
+    void keepAlivesDoNotHideAnEventThatAlwaysFails() throws Exception {
+        Running stream = start(blocking);
+        for (int i = 0; i < 3; i++) {
+            Reading reading = connection().reading;
+            reading.keepAlive("keep-alive " + i);
+            stream.advance(TTL);
+            stream.awaitEnd(() -> assertThatThrownBy(() -> reading.handle("poison", StreamRunnerTest::fail))
+                    .isInstanceOf(ArithmeticException.class));
+            stream.advance(TTL);
+        }
+        await().until(() -> givenUp.size() == 1);
+        assertThat(givenUp.get(0))
+                .contains("an event failed with java.lang.ArithmeticException")
+                .doesNotContain("secret");
+    }
+
+    @Test
+    void aReadThatReturnsHasFailedOnlyIfTheSourceSentNothing() throws Exception {
+        Running stream = start(blocking);
+        Connection answered = connection();
+        answered.reading.keepAlive();
+        stream.awaitEnd(() -> answered.open.complete(true));
+        assertThat(stream.status().failures()).isZero();
+
+        stream.advance(RETRY);
+        Connection empty = connection();
+        stream.awaitEnd(() -> empty.open.complete(true));
+        assertThat(stream.status().failure()).contains("returned without an event");
+    }
+
+    @Test
+    void aSilentConnectionIsReplaced(CapturedOutput log) throws Exception {
+        Running stream = start(blocking);
+        Connection first = connection();
+        stream.advance(SILENCE.minusSeconds(1));
+        first.reading.keepAlive();
+        stream.advance(SILENCE.minusSeconds(1));
+        assertThat(stream.status().readings()).isOne();
+
+        stream.awaitEnd(() -> stream.advance(Duration.ofSeconds(1)));
+
+        assertThat(first.open.join()).isFalse();
+        assertThat(log).contains("no event or keep-alive within lease.silence-timeout");
+        stream.advance(RETRY);
+        assertThat(connection()).isNotEqualTo(first);
+        assertThat(stream.status().silence()).isEqualTo(SILENCE.plus(RETRY));
+        assertThat(stream.status().failures()).isZero();
+    }
+
+    @Test
+    void aSourceThatNeverAnswersIsGivenUp() {
+        Running stream = start(blocking);
+        for (int i = 0; i < 3; i++) {
+            stream.awaitEnd(() -> stream.advance(SILENCE));
+            stream.advance(TTL);
+        }
+        await().until(() -> givenUp.size() == 1);
+    }
+
+    @Test
+    void aLongEventIsReportedAndNotCutOff() throws Exception {
+        Running stream = start(blocking);
+        Reading reading = connection().reading;
+
+        reading.handle("1", () -> {
+            stream.advance(SILENCE);
+            assertThat(stream.status().failure()).contains("an event hasn't finished");
+        });
+
+        stream.advance(RETRY);
+        reading.handle("2", () -> {});
+        assertThat(stream.status().failure()).isNull();
+    }
+
+    @Test
+    void aKeepAliveWritesOnlyANewPosition() throws Exception {
+        start(blocking);
+        Reading reading = connection().reading;
+
+        reading.keepAlive("7");
+        reading.keepAlive("7");
+        reading.keepAlive();
+
+        assertThat(reading.position()).contains("7");
+        assertThat(state.commits).hasValue(1);
+    }
+
+    @Test
+    void onlyTheApplicationForgetsAPosition(CapturedOutput log) throws Exception {
+        state.commit("stream.orders", "expired");
+        Running stream = start(blocking);
+        stream.drop(connection());
+        stream.advance(RETRY);
+        Reading reading = connection().reading;
+        assertThat(reading.position()).contains("expired");
+
+        reading.forgetPosition();
+
+        assertThat(reading.position()).isEmpty();
+        assertThat(stream.status().forgottenPositions()).isOne();
+        assertThat(log).contains("has given up the position");
+    }
+
+    @Test
+    void aStopWaitsForTheRunningEventAndDoesNotInterruptIt() {
+        CountDownLatch inEvent = new CountDownLatch(1);
+        CountDownLatch closed = new CountDownLatch(1);
+        CompletableFuture<Boolean> proceed = new CompletableFuture<>();
+        AtomicBoolean interrupted = new AtomicBoolean();
+        Running stream = start(reading -> {
+            reading.closeOnStop(closed::countDown);
+            reading.handle("1", () -> {
+                inEvent.countDown();
+                proceed.join();
+                interrupted.set(Thread.currentThread().isInterrupted());
+            });
+        });
+        await().until(() -> inEvent.getCount() == 0);
+
+        CompletableFuture<Void> stopped = CompletableFuture.runAsync(stream::stop, Workers.SHARED);
+
+        await().until(() -> closed.getCount() == 0);
+        await().during(Duration.ofMillis(700)).until(() -> !stopped.isDone());
+        proceed.complete(true);
+        stopped.join();
+        assertThat(interrupted).isFalse();
+        assertThat(state.get("stream.orders")).contains("1");
+    }
+
+    @Test
+    void aReadWithoutAConnectionIsInterrupted() {
+        CompletableFuture<Throwable> ended = new CompletableFuture<>();
+        Running stream = start(reading -> ended.complete(catchThrowable(new CountDownLatch(1)::await)));
+
+        stream.stop();
+
+        assertThat(ended.join()).isInstanceOf(InterruptedException.class);
+    }
+
+    @Test
+    void aReadAndACloseThatHangDelayNoStopAndCommitNothing(CapturedOutput log) {
+        CompletableFuture<Boolean> hang = new CompletableFuture<>();
+        CompletableFuture<Boolean> socketClosed = new CompletableFuture<>();
+        CompletableFuture<Boolean> connected = new CompletableFuture<>();
+        CompletableFuture<Throwable> late = new CompletableFuture<>();
+        Running stream = start(reading -> {
+            reading.closeOnStop(() -> socketClosed.complete(true));
+            reading.closeOnStop(hang::join);
+            connected.complete(true);
+            hang.join();
+            late.complete(catchThrowable(() -> reading.handle("late", () -> {})));
+        });
+        connected.join();
+
+        stream.stop();
+
+        assertThat(socketClosed.join()).isTrue();
+        await().until(() -> log.toString().contains("Pass the socket or the call to closeOnStop"));
+        hang.complete(true);
+        assertThat(late.join()).isInstanceOf(CancellationException.class);
+        assertThat(state.entries()).isEmpty();
+    }
+
+    @Test
+    void aConnectionThatOpensAfterTheEndIsClosedAtOnce() throws Exception {
+        Running stream = start(blocking);
+        Reading reading = connection().reading;
+        stream.stop();
+        AtomicBoolean closed = new AtomicBoolean();
+
+        assertThatThrownBy(() -> reading.closeOnStop(() -> closed.set(true))).isInstanceOf(CancellationException.class);
+
+        assertThat(closed).isTrue();
+    }
+
+    @Test
+    void noEventBeginsOnceTheTermIsEnding() throws Exception {
+        Running stream = start(blocking);
+        Connection connection = connection();
+
+        ending.set(true);
+
+        assertThatThrownBy(() -> connection.reading.handle("1", () -> {})).isInstanceOf(CancellationException.class);
+        assertThat(connection.open.join()).isFalse();
+        stream.advance(TTL);
+        assertThat(stream.status().readings()).isZero();
+        assertThat(stream.status().failures()).isZero();
+    }
+
+    @Test
+    void anEventWithinAnEventIsRefused() throws Exception {
+        start(blocking);
+        Reading reading = connection().reading;
+
+        assertThatThrownBy(() -> reading.handle("1", () -> reading.keepAlive("2")))
+                .hasMessageContaining("within a transaction or another event");
+
+        assertThat(state.entries()).isEmpty();
+    }
+
+    @Test
+    void thePositionOfARenamedBeanIsReported(CapturedOutput log) {
+        state.commit("stream.oldName", "7");
+
+        start(blocking);
+
+        assertThat(log).contains("begins without a position, and the state has the positions of [oldName]");
+    }
+
+    private static void fail() {
+        throw new ArithmeticException("secret");
+    }
+
+    private Connection connection() throws InterruptedException {
+        return Objects.requireNonNull(connections.poll(1, TimeUnit.MINUTES));
+    }
+
+    private Running start(LeaderStream stream) {
+        LeaseSettings settings =
+                LeaseSettings.builder("feed").ttl(TTL).retryDelay(RETRY).build();
+        StreamBean bean = new StreamBean(
+                "orders",
+                stream,
+                new StreamLease(settings, null, List.of(), 3, SILENCE),
+                EventTransactions.NONE,
+                new StreamBean.Setup(Set.of("orders"), nowNs::get, Workers.daemons("test"), Workers.SHARED));
+        Running running =
+                new Running(bean, bean.start(new StreamOwner(state, null, ending::get, Runnable::run, givenUp::add)));
+        started.add(running);
+        return running;
+    }
+
+    private final class Running {
+        private final StreamBean bean;
+        private final StreamRunner runner;
+
+        Running(StreamBean bean, StreamRunner runner) {
+            this.bean = bean;
+            this.runner = runner;
+        }
+
+        void advance(Duration time) {
+            nowNs.addAndGet(time.toNanos());
+            bean.poll();
+        }
+
+        void drop(Connection connection) {
+            awaitEnd(() -> connection.open.completeExceptionally(new IOException("reset")));
+        }
+
+        /** Waits until the back-off has begun. */
+        void awaitEnd(Runnable cause) {
+            long before = bean.reconnects.sum();
+            cause.run();
+            await().until(() -> bean.reconnects.sum() > before && !runner.isReading());
+        }
+
+        StreamStatus status() {
+            return bean.status();
+        }
+
+        void stop() {
+            bean.stop(runner);
+        }
+    }
+
+    private static final class Entries implements LeaderState {
+        private final Map<String, String> entries = new ConcurrentHashMap<>();
+        private final AtomicInteger commits = new AtomicInteger();
+
+        @Override
+        public Map<String, String> entries() {
+            return Map.copyOf(entries);
+        }
+
+        @Override
+        public void commit(Map<String, String> added, Set<String> removals) {
+            entries.keySet().removeAll(removals);
+            entries.putAll(added);
+            commits.incrementAndGet();
+        }
+
+        @Override
+        public long epoch() {
+            return 1;
+        }
+    }
+}
