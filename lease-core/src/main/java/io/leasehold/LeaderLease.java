@@ -281,7 +281,8 @@ public final class LeaderLease implements AutoCloseable {
      * Replaces the whole state, for example with a backup. The term ends with {@link SurrenderReason#STATE_CHANGED}: the
      * listeners stop their work, the entries are written as the term's last commit, and the lease is released. The next term
      * begins with these entries, in this process or another. Blocks until they are durable or the term is over, so the leader's
-     * own work must not call it. Fails like a commit of {@link LeaderState}, and joins no transaction.
+     * own work must not call it. Fails like a commit of {@link LeaderState}, and joins no transaction. The records of
+     * scheduled jobs stay as they are.
      *
      * <p>Not guaranteed: that a thread which no listener stops leaves the entries alone in the next term. Give such a thread
      * {@link Lease#state()}.

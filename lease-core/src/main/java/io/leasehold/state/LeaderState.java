@@ -25,7 +25,8 @@ import java.util.Set;
  *       the outcome of the commit is unknown.
  *   <li>{@link StateStoreException}: the outcome is unknown for another reason, such as an interrupt (the flag stays set). Reads
  *       still show the last acknowledged entries, and the next commit settles the outcome.
- *   <li>{@link IllegalArgumentException}: a key or value has an unpaired surrogate, which has no UTF-8 form.
+ *   <li>{@link IllegalArgumentException}: a key or value has an unpaired surrogate, which has no UTF-8 form. Or a key
+ *       begins with {@code @leasehold/}, which is reserved for entries that this interface doesn't show.
  * </ul>
  *
  * <p>Most stores rewrite the whole state with every commit, so keep only checkpoints in it.

@@ -174,7 +174,7 @@ public final class FencedState extends TransactionalState {
 
     /** See {@link io.leasehold.LeaderLease#replaceState}. */
     public void replace(Map<String, String> entries) {
-        StateChange change = new StateChange(entries, Set.of(), true);
+        StateChange change = new StateChange(ReservedEntries.hide(entries), Set.of(), true);
         sizeLimit.check(change);
         replacement.run(change);
     }

@@ -49,7 +49,7 @@ record StateChange(Map<String, String> entries, Set<String> removals, boolean re
 
     void applyTo(Map<String, String> state) {
         if (replacesAll) {
-            state.clear();
+            state.keySet().removeIf(key -> !ReservedEntries.isReserved(key));
         }
         removals.forEach(state::remove);
         state.putAll(entries);

@@ -38,12 +38,23 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
     @Override
     public final Map<String, String> entries() {
         requireUsable("read its state");
-        return transactions.entries(this);
+        return ReservedEntries.hide(transactions.entries(this));
     }
 
     @Override
     public final void commit(Map<String, String> entries, Set<String> removals) {
         StateChange change = new StateChange(entries, removals);
+        ReservedEntries.requireNone(change.entries().keySet());
+        ReservedEntries.requireNone(change.removals());
+        commit(change);
+    }
+
+    /** Sets one of the {@link ReservedEntries}. {@link #acknowledged()} shows them. */
+    public final void commitReserved(String key, String value) {
+        commit(new StateChange(Map.of(key, value), Set.of()));
+    }
+
+    private void commit(StateChange change) {
         requireUsable("commit");
         // To Transactions, an empty change means a fence.
         boolean buffered = !change.isEmpty() && transactions.join(this, change.entries(), change.removals());
