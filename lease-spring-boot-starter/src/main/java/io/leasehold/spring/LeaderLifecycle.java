@@ -94,6 +94,15 @@ public final class LeaderLifecycle
     }
 
     /**
+     * The status of the scheduled {@link LeaderOnly} methods that follow the lease. Needs no I/O.
+     *
+     * @return a snapshot, in the order of their names; empty until the context has started
+     */
+    public List<JobStatus> jobs() {
+        return managed.group().admission().jobs().status();
+    }
+
+    /**
      * Sets what the leader does when the application stops a container. Applies from the next term on.
      *
      * @param policy {@link ListenerStopPolicy#WARN} by default

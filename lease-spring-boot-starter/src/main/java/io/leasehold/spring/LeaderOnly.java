@@ -14,6 +14,7 @@ import java.lang.annotation.Target;
  *       @PulsarListener} or {@code @SqsListener}: the listener's container runs on the leader only. The listener needs an id.
  *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a function of
  *       Spring Cloud Stream: the source of its messages runs on the leader only. If it can't be found, the start fails.
+ *   <li>On a {@link LeaderStream} bean: it names the stream's lease.
  *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a standby, and
  *       once the leader has begun to step down. A call within a leader's message or within another annotated method is never
  *       skipped: without the lease, it throws {@link io.leasehold.NotHolderException}.
@@ -24,6 +25,8 @@ import java.lang.annotation.Target;
  * <p>Guaranteed: the lease is not released before messages and calls that have begun are finished. Not guaranteed: that they
  * are finished before the term ends. Long work should check {@link io.leasehold.Lease#isSurrendering()}, and commit through
  * {@link io.leasehold.state.LeaderState} or pass on the epoch.
+ *
+ * <p>If the lease has a state, a cron time that has completed is recorded there, and doesn't run again on another instance.
  *
  * <p>A method whose calls are skipped returns nothing, or an {@link java.util.Optional}, which is then empty. As with every
  * advice of Spring, only calls from outside the bean are skipped. A method that Spring can't intercept is refused at the start.
@@ -43,4 +46,16 @@ public @interface LeaderOnly {
 
     /** {@return the name of the lease that has to be held} It is needed only with several leases. */
     String value() default "";
+
+    /**
+     * How late a missed run of a {@code @Scheduled} method may be, such as {@code 6h} or {@code ${report.catch-up}}. A new leader
+     * runs the job once if its last scheduled time has no completed run, and is at most that long ago. A run that has thrown or
+     * was cut off isn't completed. An interval continues from the last completed run of any instance.
+     *
+     * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can be
+     * repeated. {@link ScheduledTime} tells the job its time.
+     *
+     * @return from {@code 1s} to {@code 366d}; empty if missed runs are skipped
+     */
+    String catchUp() default "";
 }

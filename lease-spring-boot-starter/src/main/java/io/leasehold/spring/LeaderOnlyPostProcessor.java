@@ -91,12 +91,16 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        boolean annotated =
-                !(bean instanceof AopInfrastructureBean) && registry().add(beanName, AopUtils.getTargetClass(bean));
+        if (bean instanceof AopInfrastructureBean) {
+            return bean;
+        }
+        Class<?> type = AopUtils.getTargetClass(bean);
+        boolean annotated = registry().add(beanName, type);
         Object processed = super.postProcessAfterInitialization(bean, beanName);
         if (annotated) {
             advice().addLastCheck(processed);
         }
+        registry().addScheduled(beanName, processed, type);
         return processed;
     }
 

@@ -39,6 +39,8 @@ import org.springframework.boot.convert.DurationUnit;
  * @param startAttempts How often a listener that fails is started before another instance gets the lease.
  * @param onListenerStop What the leader does when the application stops a listener that follows the lease.
  * @param silenceTimeout How long a stream may go without an event or a keep-alive before it reconnects. 0 for no limit.
+ * @param jobRecords Whether the leader records each completed cron time in the state, so that no other instance repeats it.
+ *     Jobs with catchUp are always recorded.
  * @param detectCrashes Whether a standby takes over before the ttl if the process of the leader has ended. Turn it off if
  *     processes or running machines are cloned.
  * @param spread Whether the instances know each other: they share several leases, and the live page shows who could take over.
@@ -68,6 +70,7 @@ record LeaseProperties(
         @DefaultValue("5") int startAttempts,
         @DefaultValue("warn") ListenerStopPolicy onListenerStop,
         @DurationUnit(ChronoUnit.NANOS) @DefaultValue("5m") Duration silenceTimeout,
+        @DefaultValue("true") boolean jobRecords,
         @DefaultValue("true") boolean detectCrashes,
         @DefaultValue("false") boolean spread,
         @DefaultValue("1") int weight,

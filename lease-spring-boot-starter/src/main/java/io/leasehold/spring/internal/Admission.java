@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** Decides whether a message or a {@code @LeaderOnly} call may begin under one lease, and counts the calls. Thread-safe. */
 public final class Admission {
     private final String leaseName;
+    private final boolean keepsState;
+    private final LeaseJobs jobs = new LeaseJobs();
     private final InFlight calls = new InFlight();
     private final TermPreparation preparation = new TermPreparation();
     private final LongAdder skipped = new LongAdder();
@@ -20,8 +22,17 @@ public final class Admission {
     private volatile Consumer<Lease> onWork = begun -> {};
     private volatile boolean applicationStarted;
 
-    public Admission(String leaseName) {
+    public Admission(String leaseName, boolean keepsState) {
         this.leaseName = leaseName;
+        this.keepsState = keepsState;
+    }
+
+    public boolean keepsState() {
+        return keepsState;
+    }
+
+    public LeaseJobs jobs() {
+        return jobs;
     }
 
     public String leaseName() {

@@ -51,7 +51,7 @@ public final class ContainerGroup {
         this.lease = lease;
         this.startAttempts = startAttempts;
         this.workers = workers;
-        this.admission = new Admission(name());
+        this.admission = new Admission(name(), lease.keepsState());
         this.progress = new GroupProgress(lease.settings().drainTimeout());
     }
 

@@ -170,12 +170,14 @@ public final class ManagedLease {
                 group.beginTerm(term);
                 events.publish(new LeadershipAcquired(term.name(), term.holder(), term.epoch()));
             });
+            group.admission().jobs().onTerm(term);
             group.startAll(term, onListenerStop);
         });
     }
 
     public void onSurrendered(Lease term, SurrenderReason reason) {
         group.beginStop();
+        group.admission().jobs().onTerm(null);
         surrendered = term;
         Duration held = Duration.ofNanos(System.nanoTime() - acquiredNs);
         withContextClassLoader(() -> {

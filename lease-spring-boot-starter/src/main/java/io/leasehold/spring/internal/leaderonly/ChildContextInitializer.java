@@ -2,16 +2,18 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
+import io.leasehold.spring.internal.job.JobConfigurer;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
  * Guards the {@link LeaderOnly} methods of a child context that has no auto-configuration. Spring doesn't inherit post-processors.
- * Warns if there is no lease to inherit.
+ * Warns if there is no lease to inherit, or if the jobs of a context bypass the starter.
  */
 final class ChildContextInitializer implements ApplicationContextInitializer<ConfigurableApplicationContext> {
     @Override
@@ -29,6 +31,11 @@ final class ChildContextInitializer implements ApplicationContextInitializer<Con
             if (event instanceof ContextRefreshedEvent refreshed
                     && refreshed.getApplicationContext().equals(context)) {
                 ContextHierarchy.warnIfUnguarded(context);
+            } else if (event instanceof ApplicationStartedEvent started
+                    && started.getApplicationContext().equals(context)) {
+                context.getBeansOfType(JobConfigurer.class, false, false)
+                        .values()
+                        .forEach(JobConfigurer::warnOfMissingJobs);
             }
         });
     }

@@ -5,8 +5,10 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.job.ScheduledRun;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -71,16 +73,30 @@ public final class LeaderOnlyAdvice {
         } else if (!admission.beginCall()) {
             annotated.requireSkippable();
             warnings.skipped(annotated, admission);
-            return annotated.method().getReturnType() == Optional.class ? Optional.empty() : null;
+            return skip(invocation);
         }
-        return proceed(invocation, admission);
+        ScheduledRun run = ScheduledRun.of(invocation);
+        if (run == null) {
+            return proceed(invocation, admission);
+        }
+        try {
+            Lease term = Objects.requireNonNull(LeaderContext.current().admittedTerm());
+            return run.isObsolete(term) ? skip(invocation) : run.attempt(term, invocation);
+        } finally {
+            admission.endCall();
+        }
+    }
+
+    private static @Nullable Object skip(MethodInvocation invocation) {
+        return invocation.getMethod().getReturnType() == Optional.class ? Optional.empty() : null;
     }
 
     /** Throws instead of skipping: the advice around it would commit or cache the result of a skipped call. */
     private @Nullable Object checkAgain(MethodInvocation invocation) throws Throwable {
         Lease term = LeaderContext.current().admittedTerm();
         if (term != null && term.isHeld()) {
-            return invocation.proceed();
+            ScheduledRun run = ScheduledRun.of(invocation);
+            return run == null ? invocation.proceed() : run.invokeMethod(term, invocation);
         }
         LeaderOnlyMethod annotated = methodOf(invocation);
         if (term == null && annotated.isListener()) {

@@ -30,6 +30,7 @@ public final class LeaderOnlyRegistry {
     private final LeaseResolver leases;
     private final MessageSources sources;
     private final boolean interceptsMethods;
+    private final ScheduledMethods scheduled;
 
     private final Map<Class<?>, Boolean> isAnnotated = new ConcurrentHashMap<>();
     private final Set<AnnotatedBean> annotatedBeans = ConcurrentHashMap.newKeySet();
@@ -41,10 +42,15 @@ public final class LeaderOnlyRegistry {
         this.beans = beans;
         this.leases = leases;
         this.sources = new MessageSources(beans, methods);
+        this.interceptsMethods = isEnabled("lease.leader-only.enabled");
+        this.scheduled = new ScheduledMethods(beans, leases, isEnabled("lease.job-records"));
+    }
+
+    private boolean isEnabled(String property) {
         String environment = ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME;
-        this.interceptsMethods = !beans.containsBean(environment)
+        return !beans.containsBean(environment)
                 || Binder.get(beans.getBean(environment, Environment.class))
-                        .bind("lease.leader-only.enabled", Boolean.class)
+                        .bind(property, Boolean.class)
                         .orElse(true);
     }
 
@@ -85,6 +91,7 @@ public final class LeaderOnlyRegistry {
     public void validate() {
         methods.keySet().forEach(leases::resolve);
         sources.followers().forEach(this::leaseOf);
+        scheduled.validate();
         if (sources.isInChild()) {
             findSources(true);
         }
@@ -122,6 +129,11 @@ public final class LeaderOnlyRegistry {
             annotatedBeans.add(bean);
         }
         return annotated;
+    }
+
+    /** Registers the scheduled methods of a bean that has got its advice. */
+    public void addScheduled(String name, Object bean, Class<?> type) {
+        scheduled.add(name, bean, type);
     }
 
     /** Finds annotated singletons that bypassed the post-processor. They aren't refused, because mocks in tests do that too. */
@@ -167,7 +179,8 @@ public final class LeaderOnlyRegistry {
             sources.addListeners(type, ofType.value());
         }
         boolean annotated = ofType != null;
-        for (LeaderOnlyMethod method : LeaderOnlyMethod.allOf(type)) {
+        List<LeaderOnlyMethod> all = LeaderOnlyMethod.allOf(type);
+        for (LeaderOnlyMethod method : all) {
             LeaderOnly annotation = method.annotation();
             if (annotation != null) {
                 annotated = true;
@@ -182,6 +195,9 @@ public final class LeaderOnlyRegistry {
             } else if (method.isScheduled()) {
                 scheduledEverywhere.add(method);
             }
+        }
+        if (interceptsMethods) {
+            scheduled.scan(type, all);
         }
         return annotated;
     }

@@ -1,0 +1,121 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.job.JobConfigurer;
+import io.leasehold.spring.internal.job.JobMethod;
+import io.leasehold.store.LeaseConfigurationException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/** Checks {@link LeaderOnly#catchUp()}, and passes the {@code @Scheduled} methods to the {@link JobConfigurer}. Thread-safe. */
+final class ScheduledMethods {
+    private static final String CONFIGURER = "leasehold.jobs";
+
+    private static final Duration LONGEST_CATCH_UP = Duration.ofDays(366);
+
+    private final EmbeddedValueResolver values;
+    private final LeaseResolver leases;
+    private final JobConfigurer configurer;
+    private final Map<Class<?>, List<LeaderOnlyMethod>> byType = new ConcurrentHashMap<>();
+    private final Map<LeaderOnlyMethod, Duration> catchUps = new ConcurrentHashMap<>();
+
+    ScheduledMethods(ConfigurableListableBeanFactory beans, LeaseResolver leases, boolean recordsCron) {
+        this.values = new EmbeddedValueResolver(beans);
+        this.leases = leases;
+        // A registered singleton comes after the application's configurers, which may set the scheduler.
+        if (!beans.containsSingleton(CONFIGURER)) {
+            beans.registerSingleton(CONFIGURER, new JobConfigurer(recordsCron));
+        }
+        this.configurer = (JobConfigurer) Objects.requireNonNull(beans.getSingleton(CONFIGURER));
+    }
+
+    /** Called once for each class. */
+    void scan(Class<?> type, List<LeaderOnlyMethod> methods) {
+        List<LeaderOnlyMethod> scheduled =
+                methods.stream().filter(LeaderOnlyMethod::repeats).toList();
+        for (LeaderOnlyMethod method : methods) {
+            LeaderOnly annotation = scheduled.contains(method)
+                    ? method.annotation()
+                    : AnnotatedElementUtils.findMergedAnnotation(method.method(), LeaderOnly.class);
+            Duration catchUp = parse(annotation, method.toString(), scheduled.contains(method));
+            if (catchUp != null) {
+                catchUps.put(method, catchUp);
+            }
+        }
+        Duration unused = parse(
+                AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class),
+                type.getName(),
+                !scheduled.isEmpty());
+        if (!scheduled.isEmpty()) {
+            byType.put(type, scheduled);
+        }
+    }
+
+    private @Nullable Duration parse(@Nullable LeaderOnly annotation, String where, boolean repeats) {
+        if (annotation == null || annotation.catchUp().isEmpty()) {
+            return null;
+        }
+        String problem = "@LeaderOnly(catchUp = \"" + annotation.catchUp() + "\") on " + where;
+        if (!repeats) {
+            throw new LeaseConfigurationException(
+                    problem
+                            + " has no effect: it needs @Scheduled with a cron expression, a fixed rate or a fixed delay.",
+                    "Remove catchUp.");
+        }
+        String text =
+                String.valueOf(values.resolveStringValue(annotation.catchUp())).strip();
+        Duration time = toDuration(text);
+        if (time.compareTo(Duration.ofSeconds(1)) < 0 || time.compareTo(LONGEST_CATCH_UP) > 0) {
+            throw new LeaseConfigurationException(
+                    problem + " is wrong: '" + text + "' isn't a duration from 1s to 366d.",
+                    "Write how late a run may be, with its unit, such as 30m, 6h or PT6H.");
+        }
+        return time;
+    }
+
+    /** Zero for a text that isn't a duration with a unit. */
+    private static Duration toDuration(String text) {
+        try {
+            return text.matches("[+-]?[0-9]+") ? Duration.ZERO : DurationStyle.detectAndParse(text);
+        } catch (IllegalArgumentException e) {
+            return Duration.ZERO;
+        }
+    }
+
+    /** @param bean with its advice */
+    void add(String name, Object bean, Class<?> type) {
+        for (LeaderOnlyMethod method : byType.getOrDefault(type, List.of())) {
+            configurer.add(new JobMethod(
+                    name,
+                    bean,
+                    method.method(),
+                    method.isAdvised() ? () -> leaseOf(method) : null,
+                    catchUps.get(method)));
+        }
+    }
+
+    /** To be called once all singletons exist. */
+    void validate() {
+        catchUps.keySet().forEach(this::leaseOf);
+    }
+
+    private Admission leaseOf(LeaderOnlyMethod method) {
+        Admission lease = leases.resolve(method);
+        if (catchUps.containsKey(method) && !lease.keepsState()) {
+            throw new LeaseConfigurationException(
+                    "The catchUp of @LeaderOnly on " + method + " keeps the job's record in the state, and the lease '"
+                            + lease.leaseName() + "' has none.",
+                    "Set lease.state.store to a store, or remove catchUp.");
+        }
+        return lease;
+    }
+}
