@@ -1,5 +1,6 @@
 package io.leasehold.spring.manual;
 
+import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.verifyNoInteractions;
@@ -23,17 +24,16 @@ class DailyReportTest {
     ReportSender sender;
 
     @Test
-    void sendsOneReportAcrossTerms(TestLease lease, @Autowired DailyReport report) {
-        report.sendOncePerDay(); // a standby skips the call
+    void onlyTheLeaderSendsTheReport(TestLease lease, @Autowired DailyReport report) {
+        report.send(); // a standby skips the call
         verifyNoInteractions(sender);
 
         lease.grant();
-        report.sendOncePerDay();
+        report.send();
 
         lease.revoke();
-        lease.grant();
-        report.sendOncePerDay(); // the new term finds the checkpoint
+        report.send();
 
-        verify(sender, times(1)).send();
+        verify(sender, times(1)).send(any());
     }
 }

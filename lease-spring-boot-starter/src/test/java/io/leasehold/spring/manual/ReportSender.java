@@ -1,5 +1,7 @@
 package io.leasehold.spring.manual;
 
+import java.time.LocalDate;
+
 interface ReportSender {
-    void send();
+    void send(LocalDate day);
 }

@@ -1,11 +1,7 @@
 package io.leasehold.spring.manual;
 
-import java.time.Clock;
-import java.time.Instant;
-import java.time.ZoneOffset;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
@@ -13,9 +9,4 @@ import org.springframework.context.annotation.Import;
 @Configuration(proxyBeanMethods = false)
 @ImportAutoConfiguration(AopAutoConfiguration.class)
 @Import(DailyReport.class)
-class ShopApplication {
-    @Bean
-    Clock clock() {
-        return Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
-    }
-}
+class ShopApplication {}
