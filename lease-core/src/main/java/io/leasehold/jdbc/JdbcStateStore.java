@@ -188,7 +188,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     private boolean openTerm(Session session, DatabaseProduct product, @Nullable StateRecord expected, StateRecord next)
             throws SQLException {
         if (product.isMysqlFamily() && !(isPartition && shared.knowsPacketSize())) {
-            shared.readPacketSize(session);
+            shared.readVariables(session);
         }
         if (expected == null) {
             return insert(session, next);

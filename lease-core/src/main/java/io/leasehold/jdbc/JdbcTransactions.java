@@ -22,7 +22,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     private final SessionExecutor sessions;
     private final String name;
     private final JdbcStores.Options options;
-    private final TableIdentity identity;
+    private final StateTable table;
 
     JdbcTransactions(JdbcStateStore store, StateTable table, String name) {
         this.store = store;
@@ -30,7 +30,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
         this.sessions = table.sessions;
         this.name = name;
         this.options = table.options;
-        this.identity = table.identity;
+        this.table = table;
     }
 
     @Override
@@ -41,7 +41,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public boolean isReachedBy(Connection connection) {
         try {
-            return identity.isReachedBy(connection);
+            return table.identity.isReachedBy(connection);
         } catch (SQLException e) {
             throw store.failure("could not be looked up on a transaction's connection", e);
         }
@@ -68,8 +68,8 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public boolean fence(Connection transaction, Duration limit, StateRecord term) {
         return run(transaction, limit, (vendor, condition) -> {
-            String sql = "select epoch from " + options.stateTable() + " where name = ? and epoch = ? and holder = ?"
-                    + condition + vendor.sharedLock();
+            String sql = table.onLatestRow() + "select epoch from " + options.stateTable()
+                    + " where name = ? and epoch = ? and holder = ?" + condition + vendor.sharedLock();
             try (PreparedStatement statement = transaction.prepareStatement(sql)) {
                 statement.setString(1, name);
                 statement.setLong(2, term.epoch());
@@ -85,8 +85,8 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
         return run(transaction, limit, (vendor, condition) -> {
-            try (PreparedStatement statement =
-                    transaction.prepareStatement(store.update(true) + condition + vendor.exclusiveLock())) {
+            try (PreparedStatement statement = transaction.prepareStatement(
+                    table.onLatestRow() + store.update(true) + condition + vendor.exclusiveLock())) {
                 vendor.bind(statement, 11, limit);
                 return store.update(statement, true, expected, next);
             }
@@ -97,7 +97,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     public @Nullable StateRecord lock(Connection transaction, Duration limit) {
         return run(transaction, limit, (vendor, condition) -> {
                     try (PreparedStatement statement = transaction.prepareStatement(
-                            store.select(condition + vendor.exclusiveLock() + " for update"))) {
+                            table.onLatestRow() + store.select(condition + vendor.exclusiveLock() + " for update"))) {
                         vendor.bind(statement, 2, limit);
                         return store.read(statement);
                     }

@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 
@@ -18,6 +20,8 @@ final class StateTable {
     /** MySQL's {@code max_allowed_packet}; 0 if it wasn't read. */
     private volatile long packetBytes;
 
+    private volatile boolean hasSnapshotIsolation;
+
     StateTable(DataSource dataSource, SessionExecutor sessions, TableCheck check, JdbcStores.Options options) {
         this.dataSource = dataSource;
         this.sessions = sessions;
@@ -30,7 +34,20 @@ final class StateTable {
         return packetBytes > 0;
     }
 
-    void readPacketSize(Session session) throws SQLException {
+    /**
+     * Precedes a statement that locks the state's row. MariaDB's snapshot isolation would fail every transaction during which
+     * another one has written the state. The statement checks the latest version of the row itself. It is a comment, because
+     * MySQL's driver doesn't run a query that begins with {@code set}.
+     */
+    String onLatestRow() {
+        return hasSnapshotIsolation ? "/*M! set statement innodb_snapshot_isolation = 0 for */ " : "";
+    }
+
+    void readVariables(Session session) throws SQLException {
+        try (PreparedStatement statement = session.prepare("show variables like 'innodb_snapshot_isolation'");
+                ResultSet found = statement.executeQuery()) {
+            hasSnapshotIsolation = found.next();
+        }
         packetBytes = Long.parseLong(session.value("select @@max_allowed_packet"));
     }
 

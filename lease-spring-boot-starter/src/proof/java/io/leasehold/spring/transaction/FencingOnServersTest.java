@@ -98,6 +98,33 @@ class FencingOnServersTest {
         lead(withJta(runner(() -> xaPool(url), url)), leader -> assertTakeoverFromFrozenLeader(leader, url));
     }
 
+    /** Snapshot isolation is the default of MariaDB 11.6.2 and later. */
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc:mariadb:", "jdbc:mysql:"})
+    void aCheckpointOfAnotherThreadFailsNoTransactionOnMariaDb(String driver) throws Exception {
+        String url = newDatabase(Database.MARIADB).replace("jdbc:mariadb:", driver)
+                + "&sessionVariables=innodb_snapshot_isolation=1";
+        lead(runner(url), leader -> {
+            Runnable commitMeanwhile = () -> {
+                assertThat(leader.orders()).isNotEmpty();
+                CompletableFuture.runAsync(() ->
+                                leader.state().commit("other", UUID.randomUUID().toString()))
+                        .join();
+            };
+
+            leader.store(1, commitMeanwhile);
+            leader.inTransaction(() -> {
+                leader.insert(2);
+                commitMeanwhile.run();
+            });
+
+            assertThat(leader.orders()).containsExactly(1, 2);
+            assertThat(leader.storedState()).containsEntry("last", "1");
+            assertThat(leader.jdbc().queryForObject("select @@innodb_snapshot_isolation", Boolean.class))
+                    .isTrue();
+        });
+    }
+
     @Test
     void aHealthyLeadersTransactionMayLastLongerThanTheTtl() throws Exception {
         TestClock clock = TestClock.stopped();
