@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * @param name the bean's name, a dot and the method's name; further schedules of the method end in {@code #2}, {@code #3} and so on
  * @param schedule the cron expression or the interval, for people
  * @param lastRun the scheduled time of the last run, which an earlier leader may have made; null if none is known
- * @param lastRunFailed whether that run has thrown an exception
+ * @param lastRunFailed whether that run has thrown an exception or was rolled back
  * @param nextRun when the scheduler calls the job next; null if it doesn't
  * @param running whether the job is running now
  * @param overdue for how long a run has been due without completing; zero while a run is within its interval
- * @param successes the runs that have returned
- * @param failures the runs that have thrown an exception
+ * @param successes the runs that haven't failed
+ * @param failures the runs that have thrown an exception or were rolled back
  * @param missed how often the leader has found a scheduled time without a completed run, and hasn't caught it up
  */
 public record JobStatus(

@@ -49,8 +49,9 @@ public @interface LeaderOnly {
 
     /**
      * How late a missed run of a {@code @Scheduled} method may be, such as {@code 6h} or {@code ${report.catch-up}}. A new leader
-     * runs the job once if its last scheduled time has no completed run, and is at most that long ago. A run that has thrown or
-     * was cut off isn't completed. An interval continues from the last completed run of any instance.
+     * runs the job once if its last scheduled time has no completed run, and is at most that long ago. A run is completed if its
+     * transaction has committed, or, without one, if it has returned. So a job that stops early has to throw an unchecked exception.
+     * An interval continues from the last completed run of any instance.
      *
      * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can be
      * repeated. {@link ScheduledTime} tells the job its time.

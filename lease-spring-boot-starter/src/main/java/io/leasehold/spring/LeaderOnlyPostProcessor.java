@@ -66,6 +66,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         registry().validate();
         // Later post-processors may have added advice.
         registry().annotatedSingletons().forEach(advice()::addLastCheck);
+        registry().prepareScheduled();
     }
 
     /**

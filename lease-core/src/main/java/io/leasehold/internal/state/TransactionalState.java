@@ -46,21 +46,23 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
         StateChange change = new StateChange(entries, removals);
         ReservedEntries.requireNone(change.entries().keySet());
         ReservedEntries.requireNone(change.removals());
-        commit(change);
-    }
-
-    /** Sets one of the {@link ReservedEntries}. {@link #acknowledged()} shows them. */
-    public final void commitReserved(String key, String value) {
-        commit(new StateChange(Map.of(key, value), Set.of()));
-    }
-
-    private void commit(StateChange change) {
         requireUsable("commit");
         // To Transactions, an empty change means a fence.
         boolean buffered = !change.isEmpty() && transactions.join(this, change.entries(), change.removals());
         if (!buffered) {
             commitAlone(change.entries(), change.removals());
         }
+    }
+
+    /**
+     * Sets an entry when the thread's transaction commits. It may be one of the {@link ReservedEntries}.
+     *
+     * @return false if {@link Transactions} knows no such transaction; nothing is written then
+     */
+    public final boolean commitWithTransaction(String key, String value) {
+        StateChange change = new StateChange(Map.of(key, value), Set.of());
+        requireUsable("commit");
+        return transactions.join(this, change.entries(), change.removals());
     }
 
     @Override

@@ -39,6 +39,7 @@ public final class LeaseJobs {
     /** To be called once the calls of a term are admitted without delay, and with null when it ends. */
     public synchronized void onTerm(@Nullable Lease current) {
         term = current;
+        jobs.values().removeIf(Entry::isCancelled);
         jobs.values().forEach(job -> job.onTerm(current));
     }
 

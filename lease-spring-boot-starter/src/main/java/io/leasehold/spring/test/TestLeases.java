@@ -6,6 +6,7 @@ import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
+import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.util.Map;
@@ -56,7 +57,17 @@ public final class TestLeases implements LeaseStores {
     /** Takes all leases away, waits until no listener runs, and removes all checkpoints. */
     void resetAll() {
         leases.values().forEach(TestLease::reset);
-        partitions.forEach(each -> TestLease.outsideTransaction(() -> each.forEach(TestLeases::clear)));
+        partitions.forEach(each -> TestLease.outsideTransaction(() -> reset(each)));
+    }
+
+    /** An open stream would go on from its old position, so its partitions begin again. */
+    private void reset(Partitions each) {
+        if (beans.getBean(Streams.class).status().stream()
+                .anyMatch(stream -> stream.lease().equals(each.name()))) {
+            each.held().forEach(partition -> each.replaceCheckpoints(partition.number(), Map.of()));
+        } else {
+            each.forEach(TestLeases::clear);
+        }
     }
 
     private static void clear(Partition partition) {

@@ -8,12 +8,6 @@ import io.leasehold.spring.internal.LeaseJobs;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Delayed;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,9 +15,9 @@ import org.springframework.scheduling.TaskScheduler;
 
 /**
  * A job with {@code catchUp}. Only the leader schedules it: the first run from the record, and each further run when the previous
- * one has returned. To Spring, this object is the future of the whole schedule. Thread-safe.
+ * one has returned.  Thread-safe.
  */
-final class CatchUpJob extends CompletableFuture<Void> implements LeaseJobs.Entry, ScheduledFuture<Void> {
+final class CatchUpJob implements LeaseJobs.Entry {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     private final JobHistory history;
@@ -32,9 +26,8 @@ final class CatchUpJob extends CompletableFuture<Void> implements LeaseJobs.Entr
     private final Duration limit;
     private final TaskScheduler scheduler;
     private final Clock clock;
+    private final JobFuture future;
     private @Nullable Lease term;
-    private @Nullable Future<?> pending;
-    private volatile @Nullable Instant nextRun;
 
     CatchUpJob(
             JobHistory history, JobTask task, Schedule schedule, Duration limit, TaskScheduler scheduler, Clock clock) {
@@ -44,6 +37,11 @@ final class CatchUpJob extends CompletableFuture<Void> implements LeaseJobs.Entr
         this.limit = limit;
         this.scheduler = scheduler;
         this.clock = clock;
+        this.future = new JobFuture(clock);
+    }
+
+    JobFuture future() {
+        return future;
     }
 
     @Override
@@ -52,23 +50,22 @@ final class CatchUpJob extends CompletableFuture<Void> implements LeaseJobs.Entr
         if (current == null || isCancelled()) {
             return;
         }
+        JobRecord record = null;
         try {
-            scheduleFrom(
-                    current,
-                    history.open(current, schedule.first(clock.instant())).next());
+            record = history.open(current, schedule.first(clock.instant()));
             // A new job needs a record too, or the next leader couldn't tell that its first run was missed.
             history.store(current);
         } catch (RuntimeException e) {
             LOG.warn("{}: the job {} can't use its record: {}", current, history.name(), Failures.describe(e));
         }
+        if (record != null) {
+            scheduleFrom(current, record.next());
+        }
     }
 
     private synchronized void switchTo(@Nullable Lease current) {
         term = current;
-        nextRun = null;
-        if (pending != null) {
-            pending.cancel(false);
-        }
+        future.cancelNext();
     }
 
     /** Of the times that have passed, only the last one runs. */
@@ -83,17 +80,20 @@ final class CatchUpJob extends CompletableFuture<Void> implements LeaseJobs.Entr
             history.missed(current, latest, "It is later than its catchUp of " + limit);
         }
         Instant time = isTooLate ? schedule.after(latest, latest) : latest;
-        nextRun = time;
         try {
-            pending = scheduler.schedule(task.forScheduler(() -> run(current, time)), time);
-        } catch (RejectedExecutionException e) {
-            // The scheduler shuts down with the context. Otherwise the job becomes overdue.
-            LOG.debug("{}: the scheduler has refused the job {}", current, history.name(), e);
-            nextRun = null;
+            future.setNext(time, scheduler.schedule(task.forScheduler(() -> run(current, time)), time));
+        } catch (RuntimeException e) {
+            future.setNext(null, null);
+            if (!current.isSurrendering()) {
+                LOG.warn("{}: the scheduler has refused the job {}: {}", current, history.name(), e.toString());
+            }
         }
     }
 
     private void run(Lease current, Instant time) {
+        if (isCancelled()) {
+            return;
+        }
         try {
             task.run(new ScheduledRun(history, time, current));
         } finally {
@@ -103,24 +103,11 @@ final class CatchUpJob extends CompletableFuture<Void> implements LeaseJobs.Entr
 
     @Override
     public JobStatus status() {
-        return history.status(nextRun);
+        return history.status(future.next());
     }
 
     @Override
-    public boolean cancel(boolean mayInterruptIfRunning) {
-        boolean cancelled = super.cancel(mayInterruptIfRunning);
-        switchTo(null);
-        return cancelled;
-    }
-
-    @Override
-    public long getDelay(TimeUnit unit) {
-        Instant next = nextRun;
-        return next == null ? 0 : unit.convert(Duration.between(clock.instant(), next));
-    }
-
-    @Override
-    public int compareTo(Delayed other) {
-        return Long.compare(getDelay(TimeUnit.NANOSECONDS), other.getDelay(TimeUnit.NANOSECONDS));
+    public boolean isCancelled() {
+        return future.isCancelled();
     }
 }

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,6 +46,15 @@ public final class JobConfigurer implements SchedulingConfigurer {
         install();
     }
 
+    /** Changes the proxies before the application uses them. */
+    public synchronized void adviseAll() {
+        byTask.values().stream()
+                .flatMap(List::stream)
+                .map(Known::method)
+                .filter(method -> method.lease() != null)
+                .forEach(JobTask::advise);
+    }
+
     @Override
     public synchronized void configureTasks(ScheduledTaskRegistrar configured) {
         registrar = configured;
@@ -54,8 +62,8 @@ public final class JobConfigurer implements SchedulingConfigurer {
     }
 
     private void install() {
-        if (registrar != null && hasJobs && !installed) {
-            TaskScheduler scheduler = Objects.requireNonNull(registrar.getScheduler());
+        TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
+        if (registrar != null && scheduler != null && hasJobs && !installed) {
             registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, recordsCron));
             installed = true;
         }
@@ -67,7 +75,8 @@ public final class JobConfigurer implements SchedulingConfigurer {
         JobMethod found = null;
         for (Known known : candidates) {
             found = known.method();
-            if (known.scheduled().add(schedule)) {
+            if (known.scheduled().size() < found.schedules()
+                    && known.scheduled().add(schedule)) {
                 break;
             }
         }

@@ -38,6 +38,8 @@ final class JobHistory {
     private final Object writing = new Object();
     private @Nullable Lease term;
     private @Nullable JobRecord record;
+    private @Nullable JobRecord inherited;
+    private boolean warned;
     private int running;
     private Instant runningUntil = Instant.MIN;
     private long successes;
@@ -68,6 +70,7 @@ final class JobHistory {
     synchronized JobRecord open(Lease current, Instant first) {
         if (record == null || !current.equals(term)) {
             record = read(current, first);
+            inherited = record;
             term = current;
         }
         return record;
@@ -104,9 +107,11 @@ final class JobHistory {
         return found.withSchedule(schedule.id(), next, now);
     }
 
-    /** Whether the time has completed before. An interval job is called only for times that are due. */
+    /** Whether an earlier term has completed the time. A job with {@code catchUp} is called only for times that are due. */
     synchronized boolean isDone(Lease current, Instant time) {
-        boolean done = open(current, time).hasCompleted(time) && mode == Mode.RECORDED;
+        JobRecord unused = open(current, time);
+        boolean done =
+                mode == Mode.RECORDED && Objects.requireNonNull(inherited).hasCompleted(time);
         if (done) {
             LOG.info("{}: the job {} has already run for {}, and is skipped", current, name, time);
         }
@@ -125,18 +130,17 @@ final class JobHistory {
             return null;
         }
         JobRecord completed = completed(time, threw);
-        state(current).commitReserved(key, completed.format());
-        return completed;
+        return state(current).commitWithTransaction(key, completed.format()) ? completed : null;
     }
 
     /**
-     * Counts a run, and stores its record unless its transaction has done so. A run that has thrown is complete only if its
-     * transaction has committed all the same.
+     * Counts a run, and stores its record unless its transaction has done so. The transaction decides whether the run is
+     * complete: it can commit despite an exception, and roll back without one.
      */
     void end(Lease current, Instant time, boolean threw, @Nullable JobRecord joined) {
+        boolean failed = threw;
         try {
-            count(threw);
-            update(time, threw, joined != null && joined.format().equals(stored(current)) ? joined : null);
+            failed = update(time, threw, joined, stored(current));
             store(current);
         } catch (RuntimeException e) {
             LOG.warn(
@@ -145,22 +149,30 @@ final class JobHistory {
                     name,
                     time,
                     Failures.describe(e));
+        } finally {
+            count(failed);
         }
     }
 
-    private synchronized void count(boolean threw) {
+    private synchronized void count(boolean failed) {
         running--;
-        failures += threw ? 1 : 0;
-        successes += threw ? 0 : 1;
+        failures += failed ? 1 : 0;
+        successes += failed ? 0 : 1;
     }
 
-    private synchronized void update(Instant time, boolean threw, @Nullable JobRecord committed) {
-        JobRecord before = Objects.requireNonNull(record);
-        if (committed != null && !isOvertaken(time)) {
-            record = committed;
-        } else {
-            record = threw ? before.withFailure(time, clock.instant()) : completed(time, false);
+    /** Returns whether the run has failed. */
+    private synchronized boolean update(
+            Instant time, boolean threw, @Nullable JobRecord joined, @Nullable String stored) {
+        if (isOvertaken(time)) {
+            return threw;
         }
+        if (joined != null && joined.format().equals(stored)) {
+            record = joined;
+            return threw;
+        }
+        boolean failed = threw || joined != null;
+        record = failed ? Objects.requireNonNull(record).withFailure(time, clock.instant()) : completed(time, false);
+        return failed;
     }
 
     private synchronized JobRecord completed(Instant time, boolean threw) {
@@ -210,6 +222,13 @@ final class JobHistory {
         LOG.warn("{}: the job {} has no completed run for {}, and it isn't caught up. {}", current, name, time, remedy);
     }
 
+    synchronized void warnOnce(String problem) {
+        if (isStored() && !warned) {
+            warned = true;
+            LOG.warn("The job {} can be missed or repeated: {}", name, problem);
+        }
+    }
+
     synchronized JobStatus status(@Nullable Instant nextRun) {
         JobRecord known = term != null && !term.isSurrendering() ? record : null;
         Duration overdue = Duration.ZERO;
@@ -221,7 +240,8 @@ final class JobHistory {
                 schedule.toString(),
                 known == null ? null : known.last(),
                 known != null && known.failed(),
-                nextRun,
+                // During a run, the scheduler may not have chosen the next time yet.
+                running > 0 && (nextRun == null || nextRun.isBefore(clock.instant())) ? runningUntil : nextRun,
                 running > 0,
                 overdue.isNegative() ? Duration.ZERO : overdue,
                 successes,

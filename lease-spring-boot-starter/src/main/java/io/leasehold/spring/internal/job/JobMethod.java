@@ -12,6 +12,7 @@ import org.springframework.aop.support.AopUtils;
  * A {@code @Scheduled} method of one bean.
  *
  * @param bean the bean, with the advice of {@code @LeaderOnly}
+ * @param schedules the number of its annotations
  * @param lease null if the method runs on every instance; not resolved before the method is scheduled
  * @param catchUp null if missed runs aren't caught up
  */
@@ -19,6 +20,7 @@ public record JobMethod(
         String beanName,
         Object bean,
         Method method,
+        int schedules,
         @Nullable Supplier<Admission> lease,
         @Nullable Duration catchUp) {
     String name() {
@@ -28,8 +30,13 @@ public record JobMethod(
 
     /** The text of the method's task. Spring shows nothing else of a task. */
     String taskName() {
-        return AopUtils.selectInvocableMethod(method, bean.getClass())
-                        .getDeclaringClass()
-                        .getName() + "." + method.getName();
+        Method invoked;
+        try {
+            invoked = AopUtils.selectInvocableMethod(method, bean.getClass());
+        } catch (IllegalStateException unreachableThroughProxy) {
+            // Spring reports that itself if scheduling is enabled.
+            invoked = method;
+        }
+        return invoked.getDeclaringClass().getName() + "." + method.getName();
     }
 }

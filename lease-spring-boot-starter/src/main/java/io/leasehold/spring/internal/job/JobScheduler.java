@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.TaskScheduler;
@@ -44,7 +45,7 @@ final class JobScheduler implements TaskScheduler {
                 method,
                 task,
                 clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()),
-                (job, observed) -> delegate.schedule(observed, job.observe(trigger)));
+                job -> job.scheduleCron(delegate, trigger));
     }
 
     @Override
@@ -72,6 +73,8 @@ final class JobScheduler implements TaskScheduler {
         return interval(task, Instant.MIN, delay, false, run -> delegate.scheduleWithFixedDelay(run, delay));
     }
 
+    /** Passes on the null of a mocked scheduler, which Spring accepts. */
+    @SuppressWarnings("NullAway")
     private ScheduledFuture<?> interval(
             Runnable task,
             Instant start,
@@ -82,31 +85,29 @@ final class JobScheduler implements TaskScheduler {
         JobMethod method = methods.apply(task, schedule.id());
         return method == null
                 ? scheduler.apply(task)
-                : Objects.requireNonNull(
-                        add(method, task, clock -> schedule, (job, observed) -> scheduler.apply(observed)));
+                : add(method, task, clock -> schedule, job -> job.scheduleInterval(scheduler));
     }
 
     private @Nullable ScheduledFuture<?> add(
-            JobMethod method,
-            Runnable springTask,
-            Function<Clock, Schedule> times,
-            BiFunction<RegularJob, Runnable, @Nullable ScheduledFuture<?>> scheduler) {
+            JobMethod method, Runnable springTask, Function<Clock, Schedule> times, Consumer<RegularJob> scheduler) {
         Admission lease = Objects.requireNonNull(method.lease()).get();
         JobTask task = new JobTask(springTask, method);
         Clock clock = clockOf(task);
         Schedule schedule = times.apply(clock);
         Duration catchUp = method.catchUp();
         if (catchUp != null) {
-            return lease.jobs().add(method.name(), name -> {
-                JobHistory history = new JobHistory(name, schedule, Mode.CAUGHT_UP, clock);
-                return new CatchUpJob(history, task, schedule, catchUp, delegate, clock);
-            });
+            return lease.jobs()
+                    .add(method.name(), name -> {
+                        JobHistory history = new JobHistory(name, schedule, Mode.CAUGHT_UP, clock);
+                        return new CatchUpJob(history, task, schedule, catchUp, delegate, clock);
+                    })
+                    .future();
         }
         boolean isRecorded = recordsCron && schedule instanceof Schedule.Cron && lease.keepsState();
         RegularJob added = lease.jobs().add(method.name(), name -> {
             JobHistory history = new JobHistory(name, schedule, isRecorded ? Mode.RECORDED : Mode.IN_MEMORY, clock);
             RegularJob job = new RegularJob(history, task, clock);
-            job.schedule(observed -> scheduler.apply(job, observed));
+            scheduler.accept(job);
             return job;
         });
         return added.future();

@@ -1,55 +1,62 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.LeaderOnly;
 import java.lang.reflect.Method;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.scheduling.SchedulingAwareRunnable;
 
 /** Runs Spring's task of a job, and attaches a {@link ScheduledRun} to the method call that it makes. Thread-safe. */
 final class JobTask {
-    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+    private record Call(JobMethod job, ScheduledRun run) {}
+
+    private static final ThreadLocal<@Nullable Call> PENDING = new ThreadLocal<>();
+    private static final Advisor ADVISOR = new ScheduledCalls();
 
     private final Runnable task;
-
-    @SuppressWarnings("ThreadLocalUsage") // Each job has its own, and removes the value after each run.
-    private final ThreadLocal<@Nullable ScheduledRun> pending = new ThreadLocal<>();
-
-    private final AtomicBoolean warned = new AtomicBoolean();
+    private final JobMethod job;
 
     JobTask(Runnable task, JobMethod job) {
         this.task = task;
-        // First, because later advice can move the call to another thread.
-        ((Advised) job.bean()).addAdvisor(0, new Calls(job.method().getName(), this::attach));
+        this.job = job;
+        advise(job);
     }
 
-    private @Nullable Object attach(MethodInvocation invocation) throws Throwable {
-        ScheduledRun run = pending.get();
-        pending.remove();
-        if (run != null) {
-            run.attachTo(invocation);
+    /**
+     * Adds the advice that attaches the runs. It comes first, because later advice can move the call to another thread. A proxy
+     * isn't safe to change while it is called, so this happens once for each bean, before its first task is scheduled.
+     */
+    static void advise(JobMethod job) {
+        if (job.bean() instanceof Advised proxy && proxy.indexOf(ADVISOR) < 0) {
+            proxy.addAdvisor(0, ADVISOR);
+        }
+    }
+
+    private static @Nullable Object attach(MethodInvocation invocation) throws Throwable {
+        Call call = PENDING.get();
+        if (call != null
+                && invocation instanceof ProxyMethodInvocation proxied
+                && proxied.getProxy() == call.job.bean()
+                && proxied.getMethod().getName().equals(call.job.method().getName())) {
+            PENDING.remove();
+            call.run.attachTo(proxied);
         }
         return invocation.proceed();
     }
 
     void run(ScheduledRun run) {
-        pending.set(run);
+        PENDING.set(new Call(job, run));
         try {
             task.run();
-            if (pending.get() != null && !warned.getAndSet(true)) {
-                LOG.warn(
-                        "A run of the job {} isn't recorded, because a second proxy around its bean has skipped the call"
-                                + " or moved it to another thread. Add that advice to the bean's own proxy",
-                        task);
+            if (PENDING.get() != null) {
+                run.warnOfLostCall();
             }
         } finally {
-            pending.remove();
+            PENDING.remove();
         }
     }
 
@@ -73,19 +80,16 @@ final class JobTask {
         };
     }
 
-    private static final class Calls extends StaticMethodMatcherPointcutAdvisor {
+    private static final class ScheduledCalls extends StaticMethodMatcherPointcutAdvisor {
         private static final long serialVersionUID = 1L;
 
-        private final String name;
-
-        Calls(String name, MethodInterceptor advice) {
-            super(advice);
-            this.name = name;
+        ScheduledCalls() {
+            super((MethodInterceptor) JobTask::attach);
         }
 
         @Override
         public boolean matches(Method method, Class<?> targetClass) {
-            return method.getName().equals(name) && method.getParameterCount() == 0;
+            return method.getParameterCount() == 0;
         }
     }
 }

@@ -11,18 +11,18 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.Trigger;
+import org.springframework.scheduling.support.SimpleTriggerContext;
 
 /** A job without {@code catchUp}. The scheduler calls it on every instance, as it would without the starter. Thread-safe. */
 final class RegularJob implements LeaseJobs.Entry {
     private final JobHistory history;
     private final JobTask task;
     private final Clock clock;
-
-    /** The cron times that the trigger has returned, and the scheduler hasn't called yet. */
-    private final Queue<Instant> triggered = new ConcurrentLinkedQueue<>();
 
     /** The times of the calls that haven't returned. */
     private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
@@ -35,19 +35,36 @@ final class RegularJob implements LeaseJobs.Entry {
         this.clock = clock;
     }
 
-    /** A call can come early or late, so only the trigger knows its time. */
-    Trigger observe(Trigger trigger) {
-        return context -> {
-            Instant time = trigger.nextExecution(context);
-            if (time != null) {
-                triggered.add(time);
-            }
-            return time;
-        };
+    void scheduleInterval(Function<Runnable, ? extends @Nullable ScheduledFuture<?>> scheduler) {
+        future = scheduler.apply(task.forScheduler(() -> run(clock.instant())));
     }
 
-    void schedule(Function<Runnable, @Nullable ScheduledFuture<?>> scheduler) {
-        future = scheduler.apply(task.forScheduler(this::run));
+    void scheduleCron(TaskScheduler scheduler, Trigger trigger) {
+        JobFuture all = new JobFuture(clock);
+        future = all;
+        scheduleOne(scheduler, trigger, all, trigger.nextExecution(new SimpleTriggerContext(clock)));
+    }
+
+    /**
+     * Each time gets a task of its own, because a call can come early, late or not at all. The scheduler asks the task's trigger
+     * again when it would ask Spring's trigger, and that schedules the next task.
+     */
+    private synchronized void scheduleOne(
+            TaskScheduler scheduler, Trigger trigger, JobFuture all, @Nullable Instant time) {
+        if (time == null || all.isCancelled()) {
+            all.setNext(null, null);
+            return;
+        }
+        AtomicBoolean followed = new AtomicBoolean();
+        all.setNext(time, scheduler.schedule(task.forScheduler(() -> run(time)), context -> {
+            if (context.lastScheduledExecution() == null) {
+                return time;
+            }
+            if (!followed.getAndSet(true)) {
+                scheduleOne(scheduler, trigger, all, trigger.nextExecution(context));
+            }
+            return null;
+        }));
     }
 
     @Nullable
@@ -55,8 +72,10 @@ final class RegularJob implements LeaseJobs.Entry {
         return future;
     }
 
-    private void run() {
-        Instant time = Objects.requireNonNullElseGet(triggered.poll(), clock::instant);
+    private void run(Instant time) {
+        if (isCancelled()) {
+            return;
+        }
         called.add(time);
         try {
             task.run(new ScheduledRun(history, time, null));
@@ -84,11 +103,10 @@ final class RegularJob implements LeaseJobs.Entry {
 
     private @Nullable Instant nextRun() {
         ScheduledFuture<?> scheduled = future;
-        Instant time = triggered.peek();
-        if (time != null || scheduled == null) {
-            return time;
+        if (scheduled instanceof JobFuture cron) {
+            return cron.next();
         }
-        return clock.instant().plusMillis(scheduled.getDelay(TimeUnit.MILLISECONDS));
+        return scheduled == null ? null : clock.instant().plusMillis(scheduled.getDelay(TimeUnit.MILLISECONDS));
     }
 
     @Override
@@ -99,7 +117,6 @@ final class RegularJob implements LeaseJobs.Entry {
 
     @Override
     public JobStatus status() {
-        // During a call, the scheduler hasn't chosen the next time yet.
-        return history.status(called.isEmpty() ? nextRun() : triggered.peek());
+        return history.status(nextRun());
     }
 }

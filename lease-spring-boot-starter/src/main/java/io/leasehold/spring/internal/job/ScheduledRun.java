@@ -39,8 +39,8 @@ public final class ScheduledRun {
         return TIME.get();
     }
 
-    void attachTo(MethodInvocation invocation) {
-        ((ProxyMethodInvocation) invocation).setUserAttribute(ATTRIBUTE, this);
+    void attachTo(ProxyMethodInvocation invocation) {
+        invocation.setUserAttribute(ATTRIBUTE, this);
     }
 
     /** Whether the call has to be skipped. A retry within the term isn't, even if the attempt before it has committed. */
@@ -64,6 +64,19 @@ public final class ScheduledRun {
             TIME.remove();
             history.end(term, time, threw, joined);
         }
+    }
+
+    /** The run would be recorded before its work is done. */
+    public void warnOfOtherThread() {
+        history.warnOnce(
+                "it is recorded before its work is done, because advice inside @LeaderOnly moves it to another thread."
+                        + " Leave the order of @EnableAsync at its default");
+    }
+
+    void warnOfLostCall() {
+        history.warnOnce(
+                "its runs aren't recorded, because a second proxy around its bean skips the call or moves it to"
+                        + " another thread. Add that advice to the bean's own proxy");
     }
 
     /** Runs the method itself, inside all other advice, and adds the record to its transaction. */

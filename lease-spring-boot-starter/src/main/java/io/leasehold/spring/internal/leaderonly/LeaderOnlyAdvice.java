@@ -94,8 +94,8 @@ public final class LeaderOnlyAdvice {
     /** Throws instead of skipping: the advice around it would commit or cache the result of a skipped call. */
     private @Nullable Object checkAgain(MethodInvocation invocation) throws Throwable {
         Lease term = LeaderContext.current().admittedTerm();
+        ScheduledRun run = ScheduledRun.of(invocation);
         if (term != null && term.isHeld()) {
-            ScheduledRun run = ScheduledRun.of(invocation);
             return run == null ? invocation.proceed() : run.invokeMethod(term, invocation);
         }
         LeaderOnlyMethod annotated = methodOf(invocation);
@@ -107,6 +107,9 @@ public final class LeaderOnlyAdvice {
         Admission admission = leases.resolve(annotated);
         if (term != null || !admission.beginRequiredCall()) {
             throw notHeld(annotated);
+        }
+        if (run != null) {
+            run.warnOfOtherThread();
         }
         return proceed(invocation, admission);
     }

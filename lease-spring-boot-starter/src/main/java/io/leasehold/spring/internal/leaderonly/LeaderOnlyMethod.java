@@ -84,9 +84,11 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
         return annotations().isPresent(Scheduled.class);
     }
 
-    /** Whether the method has a cron expression or an interval. */
-    boolean repeats() {
-        return annotations().stream(Scheduled.class).anyMatch(scheduled -> !runsOnce(scheduled));
+    /** The number of its cron expressions and intervals. */
+    int schedules() {
+        return (int) annotations().stream(Scheduled.class)
+                .filter(scheduled -> !runsOnce(scheduled))
+                .count();
     }
 
     /** Whether each call is checked. For listeners, streams and {@code @Bean} methods, only the container is controlled. */

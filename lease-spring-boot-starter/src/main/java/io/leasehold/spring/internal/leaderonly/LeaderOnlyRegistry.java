@@ -91,7 +91,7 @@ public final class LeaderOnlyRegistry {
     public void validate() {
         methods.keySet().forEach(leases::resolve);
         sources.followers().forEach(this::leaseOf);
-        scheduled.validate();
+
         if (sources.isInChild()) {
             findSources(true);
         }
@@ -134,6 +134,11 @@ public final class LeaderOnlyRegistry {
     /** Registers the scheduled methods of a bean that has got its advice. */
     public void addScheduled(String name, Object bean, Class<?> type) {
         scheduled.add(name, bean, type);
+    }
+
+    /** Checks the scheduled methods, and adds their last advice. To be called once all singletons exist. */
+    public void prepareScheduled() {
+        scheduled.prepare();
     }
 
     /** Finds annotated singletons that bypassed the post-processor. They aren't refused, because mocks in tests do that too. */

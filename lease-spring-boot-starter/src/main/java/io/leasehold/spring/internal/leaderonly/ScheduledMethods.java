@@ -41,7 +41,7 @@ final class ScheduledMethods {
     /** Called once for each class. */
     void scan(Class<?> type, List<LeaderOnlyMethod> methods) {
         List<LeaderOnlyMethod> scheduled =
-                methods.stream().filter(LeaderOnlyMethod::repeats).toList();
+                methods.stream().filter(method -> method.schedules() > 0).toList();
         for (LeaderOnlyMethod method : methods) {
             LeaderOnly annotation = scheduled.contains(method)
                     ? method.annotation()
@@ -98,14 +98,16 @@ final class ScheduledMethods {
                     name,
                     bean,
                     method.method(),
+                    method.schedules(),
                     method.isAdvised() ? () -> leaseOf(method) : null,
                     catchUps.get(method)));
         }
     }
 
-    /** To be called once all singletons exist. */
-    void validate() {
+    /** To be called once all singletons exist and have all their advice. */
+    void prepare() {
         catchUps.keySet().forEach(this::leaseOf);
+        configurer.adviseAll();
     }
 
     private Admission leaseOf(LeaderOnlyMethod method) {

@@ -1,6 +1,8 @@
 package io.leasehold.spring.internal.stream;
 
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.state.LeaderState;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import org.springframework.beans.factory.BeanFactoryUtils;
@@ -11,12 +13,12 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Runs an event's work and commits its position, so that the position is never ahead of the work. */
 @FunctionalInterface
 interface EventTransactions {
-    EventTransactions NONE = (work, commitPosition) -> {
+    EventTransactions NONE = (work, state, key, position) -> {
         work.run();
-        commitPosition.run();
+        state.commit(key, position);
     };
 
-    void execute(Runnable work, Runnable commitPosition);
+    void execute(Runnable work, LeaderState state, String key, String position);
 
     static EventTransactions of(String stream, ListableBeanFactory beans) {
         return ThreadTransaction.IS_AVAILABLE ? Managed.find(stream, beans) : NONE;
@@ -46,22 +48,19 @@ interface EventTransactions {
         }
 
         @Override
-        public void execute(Runnable work, Runnable commitPosition) {
+        public void execute(Runnable work, LeaderState state, String key, String position) {
             Boolean joined = template.execute(transaction -> {
                 work.run();
                 if (transaction.isRollbackOnly()) {
                     // Spring would roll back without an exception, and the next event would move the position.
                     throw new IllegalStateException("The work has marked its transaction as rollback-only");
                 }
-                // Otherwise the position would be written at once, before the work has committed.
-                boolean canJoin = ThreadTransaction.isWriting();
-                if (canJoin) {
-                    commitPosition.run();
-                }
-                return canJoin;
+                // A commit that can't join the transaction would be written at once, before the work.
+                return ThreadTransaction.isWriting()
+                        && ((TransactionalState) state).commitWithTransaction(key, position);
             });
             if (!Boolean.TRUE.equals(joined)) {
-                commitPosition.run();
+                state.commit(key, position);
             }
         }
     }

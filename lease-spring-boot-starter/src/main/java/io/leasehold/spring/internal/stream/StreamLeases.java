@@ -14,7 +14,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Finds the lease that a stream follows.
@@ -65,8 +65,9 @@ record StreamLeases(ListableBeanFactory beans, List<StreamLease> all, Set<String
     }
 
     private String annotatedLease(String name, LeaderStream stream) {
-        Method read = ClassUtils.getMethod(AopUtils.getTargetClass(stream), "read", LeaderStream.Reading.class);
-        LeaderOnly annotation = AnnotatedElementUtils.findMergedAnnotation(read, LeaderOnly.class);
+        Method read = ReflectionUtils.findMethod(AopUtils.getTargetClass(stream), "read", LeaderStream.Reading.class);
+        LeaderOnly annotation =
+                read == null ? null : AnnotatedElementUtils.findMergedAnnotation(read, LeaderOnly.class);
         if (annotation == null) {
             annotation = beans.findAnnotationOnBean(name, LeaderOnly.class);
         }

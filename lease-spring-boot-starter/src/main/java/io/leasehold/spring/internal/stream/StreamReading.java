@@ -10,7 +10,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +35,7 @@ final class StreamReading implements LeaderStream.Reading {
     private final StreamOwner owner;
     private final String description;
     private final String key;
-    private final Consumer<StreamReading> onEnd;
+
     private final Thread thread;
     private final ReentrantLock eventLock = new ReentrantLock();
     private final InFlight events = new InFlight();
@@ -51,13 +50,12 @@ final class StreamReading implements LeaderStream.Reading {
     private volatile boolean moved;
     private volatile @Nullable Ending ending;
 
-    /** @param onEnd called once; must not block */
-    StreamReading(StreamBean bean, StreamOwner owner, String description, Consumer<StreamReading> onEnd) {
+    StreamReading(StreamBean bean, StreamOwner owner, String description) {
         this.bean = bean;
         this.owner = owner;
         this.description = description;
         this.key = StreamBean.KEY_PREFIX + bean.name;
-        this.onEnd = onEnd;
+
         this.begunNs = bean.nowNs();
         this.activeNs = begunNs;
         this.thread = bean.setup.readers().newThread(this::read);
@@ -116,9 +114,7 @@ final class StreamReading implements LeaderStream.Reading {
     public void handle(String position, Runnable work) {
         runEvent(() -> {
             Objects.requireNonNull(position, "The event has no position");
-            owner.admit()
-                    .accept(() ->
-                            bean.transactions.execute(work, () -> owner.state().commit(key, position)));
+            owner.admit().accept(() -> bean.transactions.execute(work, owner.state(), key, position));
             // Spring only logs an exception of a write that follows the transaction.
             if (!position().equals(Optional.of(position))) {
                 throw new IllegalStateException("The position of the event wasn't committed");
@@ -195,29 +191,30 @@ final class StreamReading implements LeaderStream.Reading {
         answered = true;
     }
 
-    /** Refuses further events, and begins to close the connections. Only the first call counts. Doesn't block. */
-    void end(End end, @Nullable Throwable cause) {
-        synchronized (this) {
-            if (ending != null) {
-                return;
-            }
+    /** Refuses further events, and begins to close the connections. Only the first call counts. */
+    synchronized void end(End end, @Nullable Throwable cause) {
+        if (ending == null) {
             ending = new Ending(end, cause);
             // Each on its own thread: closing a reader can block until the socket below it is closed.
             connections.forEach(this::closeOnWorker);
             connections.clear();
         }
-        onEnd.accept(this);
     }
 
     private void closeOnWorker(AutoCloseable connection) {
         open.begin();
-        bean.setup.workers().execute(() -> {
+        Runnable closing = () -> {
             try {
                 close(connection);
             } finally {
                 open.end();
             }
-        });
+        };
+        try {
+            bean.setup.workers().execute(closing);
+        } catch (RuntimeException | Error noThread) {
+            closing.run();
+        }
     }
 
     private void close(AutoCloseable connection) {

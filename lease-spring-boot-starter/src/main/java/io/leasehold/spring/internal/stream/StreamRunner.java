@@ -31,6 +31,7 @@ final class StreamRunner {
     /** Null during a back-off. */
     private @Nullable StreamReading reading;
 
+    private boolean finishing;
     private boolean stopped;
     private long connectAtNs;
     private long activeNs;
@@ -67,11 +68,20 @@ final class StreamRunner {
         }
     }
 
-    /** Connects when the back-off is over, and ends a reading that is silent. Doesn't block. */
+    /** Connects when the back-off is over, ends a reading that is silent, and finishes one that has ended. Doesn't block. */
     void poll() {
         StreamReading current = connectIfDue();
         if (current != null && !current.isInEvent() && isOverdue(current)) {
             current.end(End.SILENT, null);
+        }
+        finishIfEnded();
+    }
+
+    private synchronized void finishIfEnded() {
+        StreamReading current = reading;
+        if (current != null && current.ending() != null && !finishing) {
+            bean.setup.workers().execute(() -> finish(current));
+            finishing = true;
         }
     }
 
@@ -81,8 +91,7 @@ final class StreamRunner {
                 && bean.nowNs() - connectAtNs >= 0
                 && !owner.ending().getAsBoolean()) {
             failure = null;
-            reading = new StreamReading(
-                    bean, owner, description, ended -> bean.setup.workers().execute(() -> finish(ended)));
+            reading = new StreamReading(bean, owner, description);
             reading.start();
         }
         return reading;
@@ -102,17 +111,21 @@ final class StreamRunner {
         }
         if (last != null) {
             last.end(End.STOPPED, null);
-            boolean unused = last.finish();
+            awaitEnd(last);
         }
     }
 
-    private void finish(StreamReading ended) {
+    private void awaitEnd(StreamReading ended) {
         if (!ended.finish()) {
             LOG.warn(
                     "{}: read() or the closing of its connection hasn't returned. It can't handle events any more, but it"
                             + " keeps its thread. Pass the socket or the call to closeOnStop",
                     description);
         }
+    }
+
+    private void finish(StreamReading ended) {
+        awaitEnd(ended);
         String reason = scheduleReconnect(ended, Objects.requireNonNull(ended.ending()));
         if (reason != null) {
             owner.giveUp().accept(reason);
@@ -122,6 +135,7 @@ final class StreamRunner {
     /** Returns the reason to give up instead, if there is one. */
     private synchronized @Nullable String scheduleReconnect(StreamReading ended, Ending ending) {
         reading = null;
+        finishing = false;
         activeNs = ended.hasAnswered() ? ended.activeNs() : activeNs;
         if (stopped || owner.ending().getAsBoolean()) {
             return null;

@@ -9,6 +9,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Work;
 import io.leasehold.state.StateStore;
+import io.leasehold.state.Transactions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
@@ -27,7 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.Ordered;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
 import org.springframework.scheduling.annotation.Async;
@@ -37,6 +41,7 @@ import org.springframework.scheduling.config.ScheduledTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -208,6 +213,41 @@ class CatchUpJobTest {
         assertThat(next.job().lastRunFailed()).isTrue();
     }
 
+    @Test
+    void aTransactionThatRollsBackWithoutAnExceptionIsRepeated() {
+        cluster.inEachRun(
+                () -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly());
+        Instance first = cluster.lead("01 01:00", InTransaction.class).runUntil("01 02:00");
+        assertThat(first.job().failures()).isOne();
+        first.stop();
+        cluster.inEachRun(() -> {});
+
+        cluster.lead("01 03:00", InTransaction.class).runUntil("01 04:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class WithoutTransactions {
+        @Bean
+        Transactions transactions() {
+            return Transactions.NONE;
+        }
+    }
+
+    @Test
+    void aStateThatKnowsNoTransactionsRecordsNoRunThatRollsBack() {
+        cluster.inEachRun(CatchUpJobTest::fail);
+        cluster.lead("01 01:00", InTransaction.class, WithoutTransactions.class)
+                .runUntil("01 02:00")
+                .stop();
+        cluster.inEachRun(() -> {});
+
+        cluster.lead("01 03:00", InTransaction.class, WithoutTransactions.class).runUntil("01 04:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
     /** Ends the term of a leader, as the start of a successor's term does. */
     private static void replace(Instance leader) {
         leader.context().getBean(StateStore.class).open(2, "successor", "jdbc:lease/jobs");
@@ -292,6 +332,17 @@ class CatchUpJobTest {
         assertThat(next.job().nextRun()).isEqualTo(at("02 02:00"));
         assertThat(cluster.attempts()).hasSize(3).containsOnly(at("01 02:00"));
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableAsync(order = Ordered.HIGHEST_PRECEDENCE + 10)
+    static class AsyncInside {}
+
+    @Test
+    void adviceThatMovesTheRecordedCallToAnotherThreadIsReported(CapturedOutput log) {
+        cluster.lead("01 01:00", Retried.class, AsyncInside.class).runUntil("01 02:00");
+
+        await().until(() -> log.toString().contains("it is recorded before its work is done"));
     }
 
     @Test
@@ -436,7 +487,7 @@ class CatchUpJobTest {
     void aDamagedRecordCountsAsNone(CapturedOutput log) {
         Instance first = cluster.lead("01 01:00", Nightly.class);
         ((TransactionalState) first.lease().current().orElseThrow().state())
-                .commitReserved("@leasehold/job/job.run", "next=;;=");
+                .commitAlone(Map.of("@leasehold/job/job.run", "next=;;="), Set.of());
         first.stop();
 
         cluster.lead("01 03:00", Nightly.class).runUntil("02 02:00");

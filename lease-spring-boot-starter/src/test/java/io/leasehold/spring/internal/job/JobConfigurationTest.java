@@ -4,7 +4,10 @@ import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
 
+import io.leasehold.spring.JobStatus;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Work;
 import io.leasehold.store.LeaseConfigurationException;
@@ -25,6 +28,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
@@ -182,6 +186,45 @@ class JobConfigurationTest {
                 .doesNotHaveDuplicates()
                 .allMatch(time -> time.toEpochMilli() % 1000 == 0)
                 .doesNotContain(Instant.EPOCH);
+    }
+
+    @Test
+    void aCallThatTheSchedulerDropsDoesNotShiftTheLaterTimes() {
+        ManualScheduler scheduler = new ManualScheduler(at("01 01:00"));
+        JobCluster.Instance leader = cluster.start(scheduler, EverySecond.class).awaitLeading();
+
+        scheduler.dropNextCall();
+        leader.runUntil("01 01:00:03");
+
+        assertThat(cluster.runs()).containsExactly(at("01 01:00:02"), at("01 01:00:03"));
+    }
+
+    static class Polling {
+        @LeaderOnly
+        @Scheduled(fixedDelayString = "#{T(java.lang.System).nanoTime() % 1000000000 + 1}")
+        public void run() {}
+    }
+
+    @Test
+    void beansThatShareAMethodMayHaveDifferentSchedules() {
+        AnnotationConfigApplicationContext context = cluster.prepare(Polling.class);
+        context.registerBean("second", Polling.class);
+
+        context.refresh();
+
+        assertThat(context.getBean(LeaderLifecycle.class).jobs())
+                .extracting(JobStatus::name)
+                .containsExactly("job.run", "second.run");
+    }
+
+    @Test
+    void aMockedSchedulerIsAccepted() {
+        AnnotationConfigApplicationContext context = cluster.prepare(Polling.class, EverySecond.class, Nightly.class);
+        context.registerBean("taskScheduler", TaskScheduler.class, () -> mock(TaskScheduler.class));
+
+        context.refresh();
+
+        assertThat(context.getBean(LeaderLifecycle.class).jobs()).hasSize(3);
     }
 
     @Test

@@ -29,6 +29,7 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
     private final List<RuntimeException> failures = new CopyOnWriteArrayList<>();
     private final ZoneId zone;
     private volatile Instant now;
+    private boolean drops;
 
     public ManualScheduler(Instant now) {
         this(now, ZoneOffset.UTC);
@@ -54,6 +55,11 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
 
     public void runDue() {
         runUntil(now);
+    }
+
+    /** Like an executor that rejects one task. */
+    public void dropNextCall() {
+        drops = true;
     }
 
     /** What the tasks have thrown. */
@@ -149,10 +155,13 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
         void run() {
             now = time.isAfter(now) ? time : now;
             try {
-                action.run();
+                if (!drops) {
+                    action.run();
+                }
             } catch (RuntimeException e) {
                 failures.add(e);
             }
+            drops = false;
             Instant following = next.apply(time);
             if (following == null) {
                 tasks.remove(this);

@@ -15,6 +15,7 @@ import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
+import io.leasehold.state.Transactions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -227,6 +228,29 @@ class LeaderStreamTest {
 
             assertThat(context.getBean(StateStore.class).snapshot()).isEqualTo(Map.of("stream.orders", "1"));
         });
+    }
+
+    @Test
+    void aStateThatKnowsNoTransactionsGetsThePositionAfterTheWork() {
+        Source source = new Source();
+        application(source)
+                .withBean(Transactions.class, () -> Transactions.NONE)
+                .run(context -> {
+                    Reading reading = source.reading(0);
+
+                    assertThatThrownBy(() -> reading.handle(
+                                    "1",
+                                    () -> TransactionSynchronizationManager.registerSynchronization(
+                                            new TransactionSynchronization() {
+                                                @Override
+                                                public void beforeCommit(boolean readOnly) {
+                                                    throw new IllegalStateException("a flush fails");
+                                                }
+                                            })))
+                            .hasMessage("a flush fails");
+
+                    assertThat(context.getBean(StateStore.class).snapshot()).isEmpty();
+                });
     }
 
     @Transactional

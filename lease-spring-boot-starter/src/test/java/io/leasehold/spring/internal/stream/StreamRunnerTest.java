@@ -46,6 +46,7 @@ class StreamRunnerTest {
 
     private final AtomicLong nowNs = new AtomicLong();
     private final AtomicBoolean ending = new AtomicBoolean();
+    private final AtomicBoolean noThreads = new AtomicBoolean();
     private final Entries state = new Entries();
     private final List<String> givenUp = new CopyOnWriteArrayList<>();
     private final BlockingQueue<Connection> connections = new LinkedBlockingQueue<>();
@@ -353,6 +354,22 @@ class StreamRunnerTest {
     }
 
     @Test
+    void aStreamReconnectsAfterNoThreadCouldBeStarted() throws Exception {
+        Running stream = start(blocking);
+        Connection first = connection();
+        noThreads.set(true);
+
+        assertThatThrownBy(() -> first.reading.handle("1", StreamRunnerTest::fail))
+                .isInstanceOf(ArithmeticException.class);
+        assertThatThrownBy(() -> stream.advance(RETRY)).isInstanceOf(OutOfMemoryError.class);
+        stream.awaitEnd(() -> noThreads.set(false));
+        stream.advance(RETRY);
+
+        assertThat(first.open.join()).isFalse();
+        assertThat(connection()).isNotEqualTo(first);
+    }
+
+    @Test
     void anEventWithinAnEventIsRefused() throws Exception {
         start(blocking);
         Reading reading = connection().reading;
@@ -388,7 +405,12 @@ class StreamRunnerTest {
                 stream,
                 new StreamLease(settings, null, List.of(), 3, SILENCE),
                 EventTransactions.NONE,
-                new StreamBean.Setup(Set.of("orders"), nowNs::get, Workers.daemons("test"), Workers.SHARED));
+                new StreamBean.Setup(Set.of("orders"), nowNs::get, Workers.daemons("test"), task -> {
+                    if (noThreads.get()) {
+                        throw new OutOfMemoryError("no thread");
+                    }
+                    Workers.SHARED.execute(task);
+                }));
         Running running =
                 new Running(bean, bean.start(new StreamOwner(state, null, ending::get, Runnable::run, givenUp::add)));
         started.add(running);
@@ -417,7 +439,10 @@ class StreamRunnerTest {
         void awaitEnd(Runnable cause) {
             long before = bean.reconnects.sum();
             cause.run();
-            await().until(() -> bean.reconnects.sum() > before && !runner.isReading());
+            await().until(() -> {
+                bean.poll();
+                return bean.reconnects.sum() > before && !runner.isReading();
+            });
         }
 
         StreamStatus status() {
