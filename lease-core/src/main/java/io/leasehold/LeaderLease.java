@@ -259,6 +259,11 @@ public final class LeaderLease implements AutoCloseable {
         return lease != null && lease.isHeld() ? Optional.of(lease) : Optional.empty();
     }
 
+    /** {@return whether this lease has a state store} */
+    public boolean keepsState() {
+        return stateStore != null;
+    }
+
     /**
      * {@return a view of the state that uses the current term at each call} If work may outlive its term, use {@link
      * Lease#state()}, which stops working when that term ends.
@@ -276,7 +281,8 @@ public final class LeaderLease implements AutoCloseable {
      * Replaces the whole state, for example with a backup. The term ends with {@link SurrenderReason#STATE_CHANGED}: the
      * listeners stop their work, the entries are written as the term's last commit, and the lease is released. The next term
      * begins with these entries, in this process or another. Blocks until they are durable or the term is over, so the leader's
-     * own work must not call it. Fails like a commit of {@link LeaderState}, and joins no transaction.
+     * own work must not call it. Fails like a commit of {@link LeaderState}, and joins no transaction. The records of
+     * scheduled jobs stay as they are.
      *
      * <p>Not guaranteed: that a thread which no listener stops leaves the entries alone in the next term. Give such a thread
      * {@link Lease#state()}.
