@@ -93,12 +93,13 @@ class FromShedLockTest {
         assertThat(night(standby, reordered, leader)).containsExactly(leader);
     }
 
+    /** In that mode ShedLock locks only the tasks that it recognizes, and the starter wraps those of its jobs. */
     @Test
-    void withTheSchedulerProxyAStandbyTakesTheLockAndTheRunIsLost() {
+    void withTheSchedulerProxyTheLeaderIgnoresTheLock() {
+        Instance old = start(Release.OLD);
         Instance leader = start(Release.BOTH_WITH_SCHEDULER_PROXY).awaitLead();
-        Instance standby = start(Release.BOTH_WITH_SCHEDULER_PROXY);
 
-        assertThat(night(standby, leader)).isEmpty();
+        assertThat(overlappingNight(old, leader)).containsExactly(old, leader);
     }
 
     @ParameterizedTest
@@ -125,6 +126,53 @@ class FromShedLockTest {
                 assertThat(night(running.get(1), running.get(0))).hasSize(1);
             }
         }
+    }
+
+    /** Release 2 has no {@code lockAtLeastFor}. */
+    @Test
+    void inTheSecondStepALateSuccessorDoesNotRepeatTheRun() {
+        Instance leader = start(Release.BOTH).awaitLead();
+        Instance successor = start(Release.FINAL);
+        night(leader);
+
+        leader.context().close();
+        successor.awaitLead().runDueTasks();
+
+        assertThat(runs).containsExactly(leader);
+    }
+
+    @Test
+    void aRunThatTheLeaderLeftToAnOldInstanceIsNotCaughtUp() {
+        Instance old = start(Release.OLD);
+        Instance leader = start(Release.BOTH).awaitLead();
+        night(old, leader);
+        leader.context().close();
+
+        catchUpAfter(Duration.ofHours(1));
+
+        assertThat(runs).containsExactly(old);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PT5H, 2", "PT7H, 1"})
+    void anUnrecordedRunOfAnOldInstanceIsRepeatedOnlyWithinTheCatchUpTime(Duration later, int expectedRuns) {
+        Instance old = start(Release.OLD);
+        Instance leader = start(Release.BOTH).awaitLead();
+        night(leader, old);
+        leader.context().close();
+        night(old);
+        old.context().close();
+
+        catchUpAfter(later);
+
+        assertThat(runs).hasSize(expectedRuns);
+    }
+
+    private void catchUpAfter(Duration time) {
+        now.updateAndGet(before -> before.plus(time));
+        Instance leader = start(Release.CATCHING_UP);
+        fleet.advanceUntil(() -> leader.leads() && leader.scheduler().hasTasks());
+        leader.runDueTasks();
     }
 
     /** The instances reach two o'clock one after the other. Returns those that ran the job. */
@@ -154,7 +202,8 @@ class FromShedLockTest {
         Consumer<AnnotationConfigApplicationContext> beans = context -> {
             context.registerBean("taskScheduler", TaskScheduler.class, () -> scheduler);
             context.registerBean(Reports.class, () -> reports);
-            context.register(release.configuration, release.job);
+            context.registerBean("reportJob", release.job);
+            context.register(release.configuration);
         };
         var context = release == Release.OLD
                 ? fleet.startWithoutLeasehold(beans)
@@ -191,7 +240,8 @@ class FromShedLockTest {
         BOTH(JobWithBoth.class, ShedLock.class),
         BOTH_WITH_SHEDLOCK_FIRST(JobWithBoth.class, ShedLockFirst.class),
         BOTH_WITH_SCHEDULER_PROXY(JobWithBoth.class, SchedulerProxy.class),
-        FINAL(FinalJob.class, Scheduling.class);
+        FINAL(FinalJob.class, Scheduling.class),
+        CATCHING_UP(JobWithCatchUp.class, Scheduling.class);
 
         final Class<?> job;
         final Class<?> configuration;
@@ -271,6 +321,20 @@ class FromShedLockTest {
         }
 
         @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        public void sendReport() {
+            reports.send();
+        }
+    }
+
+    static class JobWithCatchUp {
+        private final Reports reports;
+
+        JobWithCatchUp(Reports reports) {
+            this.reports = reports;
+        }
+
+        @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
         public void sendReport() {
             reports.send();

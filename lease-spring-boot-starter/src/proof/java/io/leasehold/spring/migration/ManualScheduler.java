@@ -32,6 +32,10 @@ final class ManualScheduler extends ConcurrentTaskScheduler implements AutoClose
         setErrorHandler(failures::add);
     }
 
+    boolean hasTasks() {
+        return !tasks.isEmpty();
+    }
+
     /** Waits for the tasks. Each has its own thread, because both libraries remember a thread's running call. */
     void runDueTasks() {
         for (Task task : List.copyOf(tasks)) {
