@@ -13,7 +13,7 @@ public class SampleApplication {
     private static final String USAGE = """
             Usage: java -jar sample-app.jar ROLE [options]
               demo                         starts the other roles, injects faults, and prints the results
-              backend, publisher, replica, feeds
+              backend, publisher, replica, feeds, salesforce
                                            one process; options are Spring Boot's, such as --lease.ttl=10s
             """;
 
@@ -30,7 +30,7 @@ public class SampleApplication {
         String[] options = args.length == 0 ? args : Arrays.copyOfRange(args, 1, args.length);
         switch (role) {
             case "demo" -> System.exit(Demo.run(options, SampleApplication.class, System.out));
-            case "backend", "publisher", "replica", "feeds", "faulty-files" ->
+            case "backend", "publisher", "replica", "feeds", "salesforce", "faulty-files" ->
                 new SpringApplicationBuilder(SampleApplication.class)
                         .profiles(role)
                         .run(options);

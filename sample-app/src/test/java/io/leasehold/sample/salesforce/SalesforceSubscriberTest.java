@@ -1,0 +1,278 @@
+package io.leasehold.sample.salesforce;
+
+import static io.leasehold.sample.salesforce.FakeSalesforce.CORRUPTED;
+import static io.leasehold.sample.salesforce.FakeSalesforce.ids;
+import static io.leasehold.sample.salesforce.FakeSalesforce.position;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Status;
+import io.leasehold.LeaderLease;
+import io.leasehold.sample.SampleApplication;
+import io.leasehold.state.LeaderState;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.logging.LogLevel;
+import org.springframework.boot.logging.LoggingSystem;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** The sample in the role {@code salesforce}, with the real gRPC client. All instances of a test share a fake and a database. */
+@ExtendWith(OutputCaptureExtension.class)
+class SalesforceSubscriberTest {
+    private final FakeSalesforce salesforce = new FakeSalesforce();
+    private final String url =
+            "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;MODE=PostgreSQL;LOCK_TIMEOUT=600000";
+    private final JdbcClient jdbc = JdbcClient.create(new DriverManagerDataSource(url, "sa", ""));
+    private final Map<String, Object> properties = new HashMap<>(salesforce.properties());
+    private final Deque<ConfigurableApplicationContext> instances = new ArrayDeque<>();
+
+    @AfterEach
+    void noTestBreaksTheProtocolOrLogsTheToken(CapturedOutput output) {
+        instances.forEach(ConfigurableApplicationContext::close);
+        salesforce.close();
+        assertThat(salesforce.violations()).isEmpty();
+        assertThat(output).doesNotContain(FakeSalesforce.TOKEN);
+    }
+
+    @Test
+    void aFirstStartStoresTheRetainedEventsUnchanged() {
+        salesforce.publish(2);
+        awaitPosition(start(), 2);
+
+        assertThat(salesforce.starts()).containsExactly("EARLIEST");
+        assertThat(stored()).isEqualTo(ids(1, 2));
+        assertThat(jdbc.sql("select * from salesforce_events where event_id = 'event 2'")
+                        .query()
+                        .singleRow())
+                .containsEntry("replay_id", position(2))
+                .containsEntry("schema_id", "schema 1")
+                .containsEntry("payload", salesforce.payload(2));
+    }
+
+    @Test
+    void aHandOverDuringABacklogLosesAndRepeatsNothing() {
+        ConfigurableApplicationContext leader = start();
+        await(() -> salesforce.openCalls() == 1);
+        ConfigurableApplicationContext standby = start();
+        salesforce.publish(250);
+        awaitPosition(leader, 250);
+
+        salesforce.publish(1000);
+        leader.getBean(LeaderLease.class).stepDown();
+        await(() -> salesforce.starts().size() == 2);
+        salesforce.publish(1);
+
+        awaitPosition(standby, 1251);
+        assertThat(stored()).isEqualTo(ids(1, 1251));
+        assertThat(salesforce.starts()).hasSize(2).last().asString().startsWith("CUSTOM");
+    }
+
+    @Test
+    void aBatchOfLargeEventsDoesNotBlockTheTopic() {
+        salesforce.setPayloadSize(1_000_000);
+        salesforce.publish(5);
+
+        awaitPosition(start(), 5);
+    }
+
+    @Test
+    void aBacklogIsRequestedOnlyAsItCommits() {
+        salesforce.limitRequestsBy(() -> jdbc.sql("select count(*) from salesforce_events")
+                .query(Integer.class)
+                .single());
+        salesforce.publish(1234);
+        awaitPosition(start(), 1234);
+
+        assertThat(stored()).isEqualTo(ids(1, 1234));
+        assertThat(salesforce.starts()).containsExactly("EARLIEST");
+    }
+
+    @Test
+    void aKeepAliveMovesThePositionOnlyIfItHasAReplayId() {
+        salesforce.publish(1);
+        ConfigurableApplicationContext leader = start();
+        awaitPosition(leader, 1);
+
+        salesforce.keepAlive();
+        awaitPosition(leader, 2);
+        salesforce.keepAliveWithoutReplayId();
+        salesforce.expireThrough(1);
+        salesforce.completeCalls();
+
+        await(() -> salesforce.openCalls() == 1);
+        assertThat(salesforce.starts()).containsExactly("EARLIEST", "CUSTOM 2");
+    }
+
+    @Test
+    void anExpiredReplayIdLeadsToTheOldestEventEvenIfTheFirstStartIsLatest(CapturedOutput output) {
+        properties.put("salesforce.start-at", "latest");
+        salesforce.publish(1);
+        ConfigurableApplicationContext leader = start();
+        await(() -> salesforce.openCalls() == 1);
+        salesforce.publish(1);
+        awaitPosition(leader, 2);
+        leader.close();
+        salesforce.publish(3);
+        salesforce.expireThrough(3);
+
+        awaitPosition(start(), 5);
+
+        assertThat(salesforce.starts()).containsExactly("LATEST", "CUSTOM 2", "EARLIEST");
+        assertThat(stored()).containsExactly("event 2", "event 4", "event 5");
+        assertThat(output).contains("has given up the position");
+    }
+
+    @Test
+    void onlyARejectedReplayIdForgetsThePosition() {
+        salesforce.publish(1);
+        awaitPosition(start(), 1);
+
+        salesforce.refuseNextCall(Status.INVALID_ARGUMENT, null);
+        salesforce.refuseNextCall(
+                Status.INVALID_ARGUMENT, CORRUPTED.replace("replayid.corrupted", "requested.events.invalid"));
+        salesforce.refuseNextCall(Status.UNAUTHENTICATED, "sfdc.platform.eventbus.grpc.service.auth.error");
+        salesforce.refuseNextCall(Status.UNAVAILABLE, CORRUPTED);
+        salesforce.refuseNextCall(Status.INVALID_ARGUMENT, CORRUPTED.replace("corrupted", "validation.failed"));
+        salesforce.completeCalls();
+
+        await(() -> salesforce.openCalls() == 1);
+        assertThat(salesforce.starts())
+                .containsExactly("EARLIEST", "CUSTOM 1", "CUSTOM 1", "CUSTOM 1", "CUSTOM 1", "CUSTOM 1", "EARLIEST");
+    }
+
+    @Test
+    void anEventThatFailsRollsBackItsBatchAndIsNotSkipped() {
+        salesforce.publish(1);
+        ConfigurableApplicationContext leader = start();
+        awaitPosition(leader, 1);
+        jdbc.sql("alter table salesforce_events add constraint poison check (event_id <> 'event 3')")
+                .update();
+
+        salesforce.publish(50);
+        await(() -> salesforce.starts().size() > 1);
+        assertThat(stored()).containsExactly("event 1");
+
+        jdbc.sql("alter table salesforce_events drop constraint poison").update();
+        awaitPosition(leader, 51);
+        assertThat(stored()).isEqualTo(ids(1, 51));
+    }
+
+    @Test
+    void aStepDownCancelsTheCallOnASilentTopic() {
+        ConfigurableApplicationContext leader = start();
+        await(() -> salesforce.openCalls() == 1);
+
+        leader.getBean(LeaderLease.class).stepDown();
+
+        await(() -> salesforce.cancelledCalls() == 1);
+        assertThat(salesforce.starts()).hasSize(1);
+    }
+
+    @Test
+    void theTokenIsNotLoggedAtDebug(CapturedOutput output) {
+        ConfigurableApplicationContext leader = start();
+        await(() -> salesforce.openCalls() == 1);
+        LoggingSystem logging = leader.getBean(LoggingSystem.class);
+        logging.setLogLevel("io.grpc", LogLevel.DEBUG);
+        try {
+            salesforce.completeCalls();
+            await(() -> salesforce.openCalls() == 1);
+        } finally {
+            logging.setLogLevel("io.grpc", null);
+        }
+
+        assertThat(output).doesNotContain(FakeSalesforce.TOKEN);
+        assertThat(leader.getBean(SalesforceProperties.class).toString()).doesNotContain(FakeSalesforce.TOKEN);
+    }
+
+    @Test
+    void aTokenWithALineBreakIsRefusedWithoutBeingShown() {
+        properties.put("salesforce.access-token", FakeSalesforce.TOKEN + "\n");
+
+        assertThatThrownBy(this::start).rootCause().hasMessageStartingWith("Set salesforce.access-token");
+    }
+
+    @Test
+    void theTokenIsSentOnlyOverTlsByDefault(CapturedOutput output) {
+        properties.remove("salesforce.plaintext");
+        start();
+
+        await(() -> output.getAll().contains("stream salesforce failed, attempt 1"));
+        assertThat(output).contains("SslHandler");
+        assertThat(salesforce.starts()).isEmpty();
+    }
+
+    @Test
+    void theEndpointHasNoDefault() {
+        properties.remove("salesforce.endpoint");
+
+        assertThatThrownBy(this::start).rootCause().hasMessageStartingWith("Set salesforce.endpoint");
+    }
+
+    private ConfigurableApplicationContext start() {
+        Map<String, Object> all = new HashMap<>(Map.of(
+                "spring.main.banner-mode", "off",
+                "spring.main.lazy-initialization", "true",
+                "spring.datasource.url", url,
+                "spring.datasource.username", "sa",
+                "spring.datasource.hikari.connection-timeout", "600000",
+                "lease.ttl", "1h",
+                "lease.renew-interval", "200ms",
+                "lease.spread", "false",
+                "lease.start-attempts", "1000"));
+        all.putAll(properties);
+        ConfigurableApplicationContext instance = new SpringApplicationBuilder(SampleApplication.class)
+                .environment(withoutSystemEnvironment())
+                .web(WebApplicationType.NONE)
+                .profiles("salesforce")
+                .run(all.entrySet().stream().map(property -> "--" + property).toArray(String[]::new));
+        instances.push(instance);
+        return instance;
+    }
+
+    /** A developer's own SALESFORCE_ENDPOINT must never be called. */
+    private static StandardEnvironment withoutSystemEnvironment() {
+        StandardEnvironment environment = new StandardEnvironment();
+        environment.getPropertySources().remove(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME);
+        environment.getPropertySources().remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+        return environment;
+    }
+
+    private List<String> stored() {
+        return jdbc.sql("select event_id from salesforce_events order by number")
+                .query((row, number) -> row.getString(1))
+                .list();
+    }
+
+    private void awaitPosition(ConfigurableApplicationContext instance, int number) {
+        LeaderState state = instance.getBean(LeaderState.class);
+        await(instance.getBean(LeaderLease.class)::isHeld);
+        await(() -> state.get("stream.salesforce").equals(Optional.of(position(number))));
+    }
+
+    private void await(Callable<Boolean> condition) {
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(10))
+                .failFast(() -> assertThat(salesforce.violations()).isEmpty())
+                .until(condition);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.sample.salesforce;
+
+import org.jspecify.annotations.NullMarked;
