@@ -1,0 +1,8 @@
+<!-- Tests read the log. With -Pproof, the configuration in the core's test jar would print errors only. -->
+<configuration>
+  <include resource="org/springframework/boot/logging/logback/defaults.xml"/>
+  <include resource="org/springframework/boot/logging/logback/console-appender.xml"/>
+  <root level="INFO">
+    <appender-ref ref="CONSOLE"/>
+  </root>
+</configuration>
