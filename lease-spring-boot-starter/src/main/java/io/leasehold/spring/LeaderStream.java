@@ -95,6 +95,15 @@ public interface LeaderStream {
          */
         void forgetPosition();
 
+        /**
+         * Like {@link #forgetPosition()}, but commits another position in its place. Use it if a stream without a position would
+         * begin somewhere else, such as at the newest event.
+         *
+         * @param replacement where to continue
+         * @throws CancellationException if this reading has ended
+         */
+        void forgetPosition(String replacement);
+
         /** {@return the number of the partition to read; 0 if the lease has no partitions} */
         int partition();
 

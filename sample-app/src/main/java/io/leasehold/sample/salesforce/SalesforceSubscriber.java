@@ -54,9 +54,8 @@ class SalesforceSubscriber implements LeaderStream {
             if (first.preset() != ReplayPreset.CUSTOM || !PubSubApi.isReplayIdRejected(e)) {
                 throw e;
             }
-            reading.forgetPosition();
             // Without a position, start-at=latest would also skip the events that Salesforce still has.
-            reading.keepAlive(OLDEST_EVENT);
+            reading.forgetPosition(OLDEST_EVENT);
         }
     }
 

@@ -6,8 +6,10 @@ import io.leasehold.spring.internal.ThreadTransaction;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -142,13 +144,24 @@ final class StreamReading implements LeaderStream.Reading {
 
     @Override
     public void forgetPosition() {
-        runEvent(() -> {
-            if (position().isPresent()) {
-                owner.state().remove(key);
+        forget(Map.of(), Set.of(key));
+    }
+
+    @Override
+    public void forgetPosition(String replacement) {
+        forget(Map.of(key, replacement), Set.of());
+    }
+
+    /** Without a change, it is no sign of life. A source that rejects every start would be retried for ever. */
+    private void forget(Map<String, String> entries, Set<String> removals) {
+        requireOpen();
+        if (!position().equals(Optional.ofNullable(entries.get(key)))) {
+            runEvent(() -> {
+                owner.state().commit(entries, removals);
                 bean.forgottenPositions.increment();
                 LOG.warn("{}: the application has given up the position. Events can be lost or repeated", description);
-            }
-        });
+            });
+        }
     }
 
     /** Ends the reading on a failure before it unlocks, so that no later event can move the position past the failed one. */

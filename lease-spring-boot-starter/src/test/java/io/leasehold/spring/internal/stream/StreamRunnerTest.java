@@ -268,6 +268,22 @@ class StreamRunnerTest {
     }
 
     @Test
+    void aSourceThatAlsoRejectsTheReplacementCountsAsFailing() throws Exception {
+        state.commit("stream.orders", "expired");
+        Running stream = start(blocking);
+        for (int i = 0; i < 2; i++) {
+            Connection connection = connection();
+            connection.reading.forgetPosition("oldest");
+            stream.awaitEnd(() -> connection.open.complete(true));
+            stream.advance(RETRY);
+        }
+
+        assertThat(state.get("stream.orders")).contains("oldest");
+        assertThat(stream.status().forgottenPositions()).isOne();
+        assertThat(stream.status().failures()).isOne();
+    }
+
+    @Test
     void aStopWaitsForTheRunningEventAndDoesNotInterruptIt() {
         CountDownLatch inEvent = new CountDownLatch(1);
         CountDownLatch closed = new CountDownLatch(1);
