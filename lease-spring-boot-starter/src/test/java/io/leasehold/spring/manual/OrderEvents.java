@@ -1,0 +1,63 @@
+package io.leasehold.spring.manual;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasehold.spring.LeaderStream;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.stereotype.Component;
+
+@Component
+class OrderEvents implements LeaderStream {
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final URI feed;
+    private final OrderService orders;
+
+    OrderEvents(@Value("${orders.feed}") URI feed, OrderService orders) {
+        this.feed = feed;
+        this.orders = orders;
+    }
+
+    @Override
+    public void read(Reading reading) throws Exception {
+        String id = reading.position().orElse("");
+        List<String> data = new ArrayList<>();
+        for (Iterator<String> lines = connect(reading, id); lines.hasNext(); ) {
+            String line = lines.next();
+            String[] field = (line.contains(":") ? line : line + ":").split(": ?", 2);
+            if (line.startsWith(":")) reading.keepAlive();
+            else if (field[0].equals("id")) id = field[1];
+            else if (field[0].equals("data")) data.add(field[1]);
+            else if (line.isEmpty() && data.isEmpty()) reading.keepAlive(id);
+            else if (line.isEmpty()) {
+                reading.handle(id, () -> orders.process(String.join("\n", data)));
+                data.clear();
+            }
+        }
+    }
+
+    private Iterator<String> connect(Reading reading, String id) throws Exception {
+        var request = HttpRequest.newBuilder(feed).header("Accept", "text/event-stream");
+        if (!id.isEmpty()) request.header("Last-Event-ID", id);
+        var response = http.send(request.build(), BodyHandlers.ofInputStream());
+        InputStream body = reading.closeOnStop(response.body());
+        String type = response.headers().firstValue("Content-Type").orElse("");
+        if (response.statusCode() != 200 || !type.startsWith("text/event-stream")) {
+            throw new IOException("The feed answered with " + response.statusCode() + " " + type);
+        }
+        return new BufferedReader(new InputStreamReader(body, UTF_8))
+                .lines()
+                .map(line -> line.startsWith("\uFEFF") ? line.substring(1) : line) // byte order mark
+                .iterator();
+    }
+}
