@@ -1,27 +1,12 @@
 package io.leasehold.spring.transaction;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
 import io.leasehold.jdbc.MariaServer;
 import io.leasehold.jdbc.MysqlServer;
 import io.leasehold.jdbc.PostgresServer;
-import java.io.File;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.h2.tools.Server;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,16 +22,6 @@ class KilledLeadersTest {
     private static final boolean SOAK = Boolean.getBoolean("leasehold.soak");
     private static final int ROUNDS = Integer.getInteger("leasehold.killed-leaders.rounds", SOAK ? 4 : 1);
     private static final int PROCESSES = ROUNDS > 1 ? 3 : 2;
-    private static final Duration TTL = Duration.ofSeconds(3);
-    private static final Duration PATIENCE = Duration.ofMinutes(4);
-    private static final long POLL_MS = 100;
-
-    /** Jars that the program doesn't need, and that would slow down its start. */
-    private static final Pattern UNUSED =
-            Pattern.compile("spring-boot-(?![0-9]|autoconfigure|jdbc|sql|transaction|persistence|jpa|hibernate)"
-                    + "|spring-(amqp|cloud|data|integration|jms|kafka|pulsar|rabbit|web)"
-                    + "|hibernate-validator|jakarta.validation"
-                    + "|artemis|embedded-postgres|jooq|kafka|kubernetes|lettuce|netty|reactor|scala|tomcat|vertx");
 
     @TempDir
     Path directory;
@@ -89,168 +64,18 @@ class KilledLeadersTest {
         abstract String url() throws SQLException;
     }
 
-    /** The processes, and a look at what they write. */
-    private final class Run implements AutoCloseable {
-        private final Database database;
-        private final String url;
-        private final Connection connection;
-        private final List<Process> processes = new ArrayList<>();
-
-        Run(Database database) throws SQLException {
-            this.database = database;
-            this.url = database.url();
-            this.connection = DriverManager.getConnection(url);
-            try (Statement statement = connection.createStatement()) {
-                for (String table : StoringProgram.TABLES) {
-                    // A key makes the successor wait for a frozen leader's transaction, which H2 can't abort.
-                    boolean keyed = table.equals("by_polling") && database != Database.H2;
-                    statement.execute("create table " + table + " (id " + database.idType
-                            + " primary key, number bigint not null" + (keyed ? " unique)" : ")"));
-                }
-            }
-        }
-
-        void start() throws IOException {
-            int number = processes.size();
-            processes.add(new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-Xmx160m",
-                            "-XX:+UseSerialGC",
-                            "-XX:TieredStopAtLevel=1",
-                            "-cp",
-                            classPath(),
-                            StoringProgram.class.getName(),
-                            "--spring.datasource.url=" + url,
-                            "--spring.datasource.hikari.maximum-pool-size=6",
-                            "--spring.jpa.hibernate.ddl-auto=none",
-                            "--spring.task.scheduling.pool.size=4",
-                            "--lease.name=killed",
-                            "--lease.store=jdbc",
-                            "--lease.jdbc.initialize-schema=always",
-                            "--lease.ttl=" + TTL,
-                            "--lease.drain-timeout=500ms",
-                            "--lease.holder-id=" + number)
-                    .redirectErrorStream(true)
-                    .redirectOutput(
-                            directory.resolve(database + "-" + number + ".log").toFile())
-                    .start());
-        }
-
-        /** The number of the process that leads, or did last, and its epoch. */
-        private long[] leader() throws SQLException {
-            try (Statement statement = connection.createStatement();
-                    ResultSet found = statement.executeQuery(
-                            "select holder, epoch from lease where name = 'killed' and sequence > 0")) {
-                return found.next()
-                        ? new long[] {Long.parseLong(found.getString(1).split("-", 2)[0]), found.getLong(2)}
-                        : new long[] {-1, 0};
-            }
-        }
-
-        private long rows() throws SQLException {
-            long least = Long.MAX_VALUE;
-            for (String table : StoringProgram.TABLES) {
-                least = Math.min(least, figures(table)[0]);
-            }
-            return least;
-        }
-
-        /** How many rows, how many numbers, and the highest one. */
-        private long[] figures(String table) throws SQLException {
-            try (Statement statement = connection.createStatement();
-                    ResultSet found = statement.executeQuery(
-                            "select count(*), count(distinct number), coalesce(max(number), 0) from " + table)) {
-                found.next();
-                return new long[] {found.getLong(1), found.getLong(2), found.getLong(3)};
-            }
-        }
-
-        /** Waits until a later term than the one given has written to every table. */
-        private void awaitSuccessor(long epoch) throws Exception {
-            long untilNs = System.nanoTime() + PATIENCE.toNanos();
-            while (leaderOrNobody()[1] <= epoch) {
-                assertThat(processes).as(() -> log(database)).anyMatch(Process::isAlive);
-                assertThat(System.nanoTime() - untilNs)
-                        .as(() -> "nobody led after epoch " + epoch + ": " + log(database))
-                        .isNegative();
-                Thread.sleep(POLL_MS);
-            }
-            long before = rows();
-            while (rows() < before + 10) {
-                assertThat(System.nanoTime() - untilNs)
-                        .as("%s wrote nothing after epoch %s", database, epoch)
-                        .isNegative();
-                Thread.sleep(POLL_MS);
-            }
-        }
-
-        private long[] leaderOrNobody() {
-            try {
-                return leader();
-            } catch (SQLException e) {
-                return new long[] {-1, 0};
-            }
-        }
-
-        /** There is none between a claim and its first renewal. */
-        private long[] awaitLeader() {
-            return await().atMost(PATIENCE).until(this::leader, leader -> leader[0] >= 0);
-        }
-
-        void kill() throws Exception {
-            long[] leader = awaitLeader();
-            processes.get((int) leader[0]).destroyForcibly().waitFor();
-            awaitSuccessor(leader[1]);
-        }
-
-        void freeze() throws Exception {
-            long[] leader = awaitLeader();
-            Process process = processes.get((int) leader[0]);
-            signal("STOP", process);
-            awaitSuccessor(leader[1]);
-            signal("CONT", process);
-        }
-
-        private void signal(String name, Process process) throws Exception {
-            assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
-                            .start()
-                            .waitFor())
-                    .isZero();
-        }
-
-        void check() throws SQLException {
-            for (String table : StoringProgram.TABLES) {
-                long[] figures = figures(table);
-                System.out.printf(
-                        "%s, %s: %s rows, %s lost, %s twice; %s processes, last epoch %s%n",
-                        database,
-                        table,
-                        figures[0],
-                        figures[2] - figures[1],
-                        figures[0] - figures[1],
-                        processes.size(),
-                        leader()[1]);
-                assertThat(figures[1]).as("%s: numbers that were lost", table).isEqualTo(figures[2]);
-                assertThat(figures[0])
-                        .as("%s: numbers that were stored twice", table)
-                        .isEqualTo(figures[1]);
-            }
-        }
-
-        @Override
-        public void close() throws Exception {
-            for (Process process : processes) {
-                process.destroyForcibly().waitFor();
-            }
-            connection.close();
-        }
-    }
-
     @ParameterizedTest
     @EnumSource
     void nothingIsLostAndNothingStoredTwice(Database database) throws Exception {
-        try (Run run = new Run(database)) {
+        String name = "killed-" + database.name().toLowerCase(Locale.ROOT);
+        try (StoringProcesses run =
+                new StoringProcesses(name, StoringProgram.class, StoringProgram.TABLES, database.url(), directory)) {
+            for (String table : StoringProgram.TABLES) {
+                // A key makes the successor wait for a frozen leader's transaction, which H2 can't abort.
+                boolean keyed = table.equals("by_polling") && database != Database.H2;
+                run.execute("create table " + table + " (id " + database.idType + " primary key, number bigint not null"
+                        + (keyed ? " unique)" : ")"));
+            }
             for (int i = 0; i < PROCESSES; i++) {
                 run.start();
             }
@@ -264,21 +89,6 @@ class KilledLeadersTest {
                 run.kill();
             }
             run.check();
-        }
-    }
-
-    private static String classPath() {
-        String all = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        return Stream.of(all.split(File.pathSeparator))
-                .filter(entry -> !UNUSED.matcher(new File(entry).getName()).lookingAt())
-                .collect(Collectors.joining(File.pathSeparator));
-    }
-
-    private String log(Database database) {
-        try {
-            return Files.readString(directory.resolve(database + "-0.log"));
-        } catch (IOException e) {
-            return e.toString();
         }
     }
 }
