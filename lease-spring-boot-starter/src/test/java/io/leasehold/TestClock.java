@@ -60,6 +60,16 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
                 .until(condition);
     }
 
+    /** Skips renew intervals until a standby leads. On some stores, it only polls. */
+    public void advanceUntilHeld(LeaderLease lease) {
+        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(200)).until(() -> {
+            if (!lease.isHeld()) {
+                advance(lease.settings().renewInterval());
+            }
+            return lease.isHeld();
+        });
+    }
+
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof LeaderLease lease) {

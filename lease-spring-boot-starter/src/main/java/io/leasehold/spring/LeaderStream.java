@@ -43,7 +43,11 @@ public interface LeaderStream {
      * CancellationException}. Thread-safe: events of several threads are handled one after the other.
      */
     interface Reading {
-        /** {@return the last committed position, or empty if there is none} The source has to continue after it. */
+        /**
+         * {@return the last committed position, or empty if there is none} The source has to continue after it. If the source
+         * would begin at its newest event, commit that position with {@link #keepAlive(String)} first. Otherwise the events
+         * before the first commit can be lost.
+         */
         Optional<String> position();
 
         /**

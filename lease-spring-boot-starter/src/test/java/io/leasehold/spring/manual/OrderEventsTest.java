@@ -242,6 +242,11 @@ class OrderEventsTest {
         }
 
         @Override
+        public void forgetPosition(String replacement) {
+            forgetPosition();
+        }
+
+        @Override
         public void forgetPosition() {
             calls.add("forgotten");
         }

@@ -1,7 +1,5 @@
 package io.leasehold.spring.manual;
 
-import static org.awaitility.Awaitility.await;
-
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import java.time.Duration;
@@ -31,10 +29,7 @@ record StoredOrders(JdbcClient jdbc) implements OrderService {
 
     /** Moves the clock until the instance leads. On H2, a standby only polls. */
     static void awaitTakeover(ApplicationContext standby) {
-        await().pollInterval(Duration.ofMillis(200)).until(() -> {
-            standby.getBean(TestClock.class).advance(RENEW_INTERVAL);
-            return standby.getBean(LeaderLease.class).isHeld();
-        });
+        standby.getBean(TestClock.class).advanceUntilHeld(standby.getBean(LeaderLease.class));
     }
 
     static List<String> stored(ApplicationContext context) {

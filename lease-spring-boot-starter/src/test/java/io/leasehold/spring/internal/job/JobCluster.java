@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.job;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.TestClock;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
@@ -34,6 +35,9 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 /** Instances of an application with scheduled jobs, on one database. Each has a clock of its own. */
 @NullMarked
 public final class JobCluster implements AutoCloseable {
+    /** Long, because the store's timeout is half of it. */
+    private static final Duration RENEW_INTERVAL = Duration.ofSeconds(20);
+
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
     private final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url, "sa", ""));
     private final List<ConfigurableApplicationContext> contexts = new ArrayList<>();
@@ -118,11 +122,12 @@ public final class JobCluster implements AutoCloseable {
                         "spring.application.name=jobs",
                         "lease.store=jdbc",
                         "lease.ttl=1h",
-                        "lease.renew-interval=100ms",
+                        "lease.renew-interval=" + RENEW_INTERVAL,
                         "lease.jdbc.initialize-schema=always",
                         "spring.datasource.url=" + url)
                 .and(properties)
                 .applyTo(context);
+        context.registerBean(TestClock.class, TestClock::running);
         context.registerBean(Work.class, () -> new Work(context.getBean(DataSource.class)));
         context.registerBean("job", beans[0]);
         List.of(beans).subList(1, beans.length).forEach(context::register);
@@ -147,7 +152,8 @@ public final class JobCluster implements AutoCloseable {
         }
 
         public Instance awaitLeading() {
-            await().until(() -> lease().isHeld() && lifecycle().listeners().stage() == Stage.STARTED);
+            context.getBean(TestClock.class).advanceUntilHeld(lease());
+            await().until(() -> lifecycle().listeners().stage() == Stage.STARTED);
             return this;
         }
 

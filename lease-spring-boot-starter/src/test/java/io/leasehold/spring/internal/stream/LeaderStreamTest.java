@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.TestClock;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.Partitions;
@@ -64,7 +65,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @ExtendWith(OutputCaptureExtension.class)
 class LeaderStreamTest {
     private static final String[] TWO_LEASES = {"lease.leases.a.ttl=1h", "lease.leases.b.ttl=1h"};
-    private static final String PARTITIONS = "lease.leases.feed.partitions=4";
+    private static final String[] PARTITIONS = {"lease.leases.feed.partitions=4", "lease.renew-interval=2s"};
 
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;USER=sa";
     private final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url));
@@ -101,11 +102,14 @@ class LeaderStreamTest {
                         DataSourceTransactionManagerAutoConfiguration.class,
                         TransactionAutoConfiguration.class))
                 .withConfiguration(StarterAutoConfigurations.all())
+                .withBean(TestClock.class, TestClock::running)
                 .withPropertyValues(
                         "spring.application.name=feed",
                         "lease.store=jdbc",
                         "lease.ttl=1h",
-                        "lease.renew-interval=200ms",
+                        // The store's timeout is half of it.
+                        "lease.renew-interval=20s",
+                        "lease.retry-delay=20ms",
                         "lease.jdbc.initialize-schema=always",
                         "spring.datasource.url=" + url.replace(";USER=sa", ""),
                         "spring.datasource.username=sa");
@@ -121,6 +125,10 @@ class LeaderStreamTest {
                 new JdbcTemplate(context.getBean(DataSource.class)).update("insert into orders values (?)", number);
             }
         };
+    }
+
+    private static void awaitTakeover(ApplicationContext standby) {
+        standby.getBean(TestClock.class).advanceUntilHeld(standby.getBean(LeaderLease.class));
     }
 
     private List<Integer> orders() {
@@ -143,6 +151,7 @@ class LeaderStreamTest {
                 assertThat(listeners(leader).running()).containsExactly("orders");
 
                 leader.getBean(LeaderLease.class).stepDown();
+                awaitTakeover(standby);
 
                 assertThat(second.reading(0).position()).contains("batch 1");
                 assertThat(second.reading(0).epoch()).isEqualTo(2);
@@ -304,6 +313,7 @@ class LeaderStreamTest {
                     await().until(failing.getBean(LeaderLease.class)::isHeld);
                     application(healthy).run(standby -> {
                         broken.complete(true);
+                        awaitTakeover(standby);
                         assertThat(healthy.reading(0).epoch()).isEqualTo(2);
                         assertThat(listeners(failing).startFailures()).isEqualTo(5);
                     });
@@ -356,7 +366,7 @@ class LeaderStreamTest {
     void aPartitionWhoseStreamKeepsFailingIsGivenUp() {
         Source others = new Source();
         application()
-                .withPropertyValues(PARTITIONS, "lease.start-attempts=2", "lease.renew-interval=2s")
+                .withPropertyValues(PARTITIONS)
                 .withBean("orders", LeaderStream.class, () -> reading -> {
                     if (reading.partition() == 2) {
                         throw new IllegalStateException("refused");
