@@ -85,6 +85,30 @@ class PartitionsHealthTest {
     }
 
     @Test
+    void workThatIsGivenUpIsUnknown() {
+        work.onBegin = partition -> partition.giveUp("The feed is closed");
+        try (PartitionedApplication application = start()) {
+            awaitHealth(application, Status.UNKNOWN, "work_fails={count=", "The feed is closed");
+        }
+    }
+
+    @Test
+    void aFailingStreamIsUnknownUntilItReconnects() {
+        try (PartitionedApplication application =
+                start("spring.main.sources=" + FakeStream.class.getName(), "lease.start-attempts=1000")) {
+            FakeStream stream = application.context().getBean(FakeStream.class);
+            application.awaitHeld(2);
+            awaitHealth(application, Status.UP, "held=2");
+
+            stream.fail(1);
+            awaitHealth(application, Status.UNKNOWN, "reason=Lease feeds: stream fakeStream, partition 1 failed");
+
+            stream.heal();
+            awaitHealth(application, Status.UP, "held=2");
+        }
+    }
+
+    @Test
     void lostCheckpointsAreDownUntilTheyAreReplaced() {
         JdbcTemplate jdbc = runOnce();
         assertThat(jdbc.update("delete from lease_state where name = 'feeds-partition#1'"))

@@ -4,6 +4,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.FencingStatus;
+import io.leasehold.spring.internal.stream.Streams;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -39,11 +40,12 @@ final class LeaseHealthAutoConfiguration {
     @ConditionalOnBean(Partitions.class)
     @ConditionalOnMissingBean(name = "partitionsHealthIndicator")
     @ConditionalOnEnabledHealthIndicator("lease")
-    HealthContributor partitionsHealthIndicator(ObjectProvider<Partitions> all, ObjectProvider<FencingStatus> fencing) {
+    HealthContributor partitionsHealthIndicator(
+            ObjectProvider<Partitions> all, ObjectProvider<Streams> streams, ObjectProvider<FencingStatus> fencing) {
         return HealthOfLeases.of(
                 all.stream().toList(),
                 Partitions::name,
                 partitions -> HealthOfLeases.withFencing(
-                        new PartitionsHealthIndicator(partitions), fencing.getIfAvailable()));
+                        new PartitionsHealthIndicator(partitions, streams.getIfAvailable()), fencing.getIfAvailable()));
     }
 }

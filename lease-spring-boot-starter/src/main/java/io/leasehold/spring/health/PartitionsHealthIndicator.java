@@ -4,6 +4,7 @@ import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.internal.ProblemGroup;
+import io.leasehold.spring.internal.stream.Streams;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,14 +19,16 @@ import org.springframework.boot.health.contributor.Health;
 /**
  * The health of some partitions. Costs no I/O.
  *
- * <p>DOWN: an operator has to act. UNKNOWN: this instance can't see the others, or has another problem. A slow action must not
- * take a working application out of its load balancer.
+ * <p>DOWN: an operator has to act. UNKNOWN: this instance can't see the others, a stream fails, or there is another problem. A
+ * slow action must not take a working application out of its load balancer.
  */
 final class PartitionsHealthIndicator extends AbstractHealthIndicator {
     private final Partitions partitions;
+    private final @Nullable Streams streams;
 
-    PartitionsHealthIndicator(Partitions partitions) {
+    PartitionsHealthIndicator(Partitions partitions, @Nullable Streams streams) {
         this.partitions = partitions;
+        this.streams = streams;
     }
 
     @Override
@@ -44,6 +47,10 @@ final class PartitionsHealthIndicator extends AbstractHealthIndicator {
                     .withDetail("problems", details(problems))
                     .withDetail("reason", "The work on some partitions doesn't go on here.");
         }
+        String streamFailures = streamFailures();
+        if (!streamFailures.isEmpty()) {
+            builder.unknown().withDetail("reason", streamFailures);
+        }
         if (status.failure() != null) {
             builder.unknown().withDetail("reason", status.failure());
         }
@@ -52,6 +59,15 @@ final class PartitionsHealthIndicator extends AbstractHealthIndicator {
         if (!remedies.isEmpty()) {
             builder.down().withDetail("reason", remedies);
         }
+    }
+
+    /** One failure for each stream that has any, or an empty text. */
+    private String streamFailures() {
+        return Stream.ofNullable(streams)
+                .flatMap(all -> all.status().stream())
+                .filter(stream -> stream.lease().equals(partitions.name()))
+                .flatMap(stream -> Stream.ofNullable(stream.failure()))
+                .collect(Collectors.joining("; "));
     }
 
     /** Plain maps, which a native image can serialize without hints. */
