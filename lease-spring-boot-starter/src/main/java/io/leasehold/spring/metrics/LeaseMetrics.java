@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not measured: whether the listeners do useful work.
  */
 final class LeaseMetrics implements MeterBinder, AutoCloseable {
-    private static final Executor IN_A_SECOND = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Workers.SHARED);
+    static final Executor IN_A_SECOND = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Workers.SHARED);
 
     private final Supplier<Stream<LeaderLifecycle>> leases;
     private final Supplier<Stream<Partitions>> partitioned;

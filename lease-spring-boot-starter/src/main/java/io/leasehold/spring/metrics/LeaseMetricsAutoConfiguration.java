@@ -4,6 +4,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.stream.Streams;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,5 +25,11 @@ final class LeaseMetricsAutoConfiguration {
     @ConditionalOnMissingBean(name = "leaseMetrics")
     LeaseMetrics leaseMetrics(ObjectProvider<LeaderLifecycle> leases, ObjectProvider<Partitions> partitioned) {
         return new LeaseMetrics(leases::stream, partitioned::stream);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseWorkMetrics")
+    WorkMetrics leaseWorkMetrics(ObjectProvider<LeaderLifecycle> leases, ObjectProvider<Streams> streams) {
+        return new WorkMetrics(leases::stream, streams::stream, LeaseMetrics.IN_A_SECOND);
     }
 }

@@ -1,0 +1,94 @@
+package io.leasehold.spring.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The meters of one job or stream in one registry. Any thread may sample them, and one at a time may add or remove them. The
+ * registry holds this object weakly.
+ *
+ * @param <S> the status that the meters read
+ */
+final class MeterGroup<S> {
+    private final MeterRegistry registry;
+    private final Tags tags;
+    private final Supplier<Optional<S>> source;
+    /** By identity, because another context's meter of the same name is equal. */
+    private final Set<Meter> meters = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    private volatile S last;
+
+    MeterGroup(MeterRegistry registry, Tags tags, S first, Supplier<Optional<S>> source) {
+        this.registry = registry;
+        this.tags = tags;
+        this.last = first;
+        this.source = source;
+    }
+
+    void gauge(String name, String description, ToDoubleFunction<S> value) {
+        gauge(name, description, null, value);
+    }
+
+    /** NaN for null. */
+    void duration(String name, String description, Function<S, @Nullable Duration> value) {
+        gauge(name, description, "seconds", status -> {
+            Duration time = value.apply(status);
+            return time == null ? Double.NaN : time.toMillis() / 1e3;
+        });
+    }
+
+    /** Seconds since 1970, or NaN for null. */
+    void timestamp(String name, String description, Function<S, @Nullable Instant> value) {
+        gauge(name, description, "seconds", status -> {
+            Instant time = value.apply(status);
+            return time == null ? Double.NaN : time.toEpochMilli() / 1e3;
+        });
+    }
+
+    private void gauge(String name, String description, @Nullable String unit, ToDoubleFunction<S> value) {
+        removeEarlier(name, tags);
+        meters.add(Gauge.builder(name, this, group -> value.applyAsDouble(group.status()))
+                .description(description)
+                .baseUnit(unit)
+                .tags(tags)
+                .register(registry));
+    }
+
+    void counter(String name, String description, ToDoubleFunction<S> value, String... moreTags) {
+        Tags all = tags.and(moreTags);
+        removeEarlier(name, all);
+        meters.add(FunctionCounter.builder(name, this, group -> value.applyAsDouble(group.status()))
+                .description(description)
+                .tags(all)
+                .register(registry));
+    }
+
+    /** A registry would keep the meter of an earlier context. */
+    private void removeEarlier(String name, Tags all) {
+        registry.removeByPreFilterId(new Meter.Id(name, all, null, null, Meter.Type.OTHER));
+    }
+
+    /** A job that has gone keeps its last status until its meters are removed, so that no counter falls. */
+    private S status() {
+        S status = source.get().orElse(last);
+        last = status;
+        return status;
+    }
+
+    void remove() {
+        registry.getMeters().stream().filter(meters::contains).forEach(registry::remove);
+    }
+}
