@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.file.FileStores;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.spring.ActuatorTest.Application;
+import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.job.JobCluster;
+import io.leasehold.spring.internal.job.ManualScheduler;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
@@ -17,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +33,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 
 /** The page of the leases, as a person sees it in a browser. */
 class LeasePageTest {
@@ -153,6 +159,103 @@ class LeasePageTest {
                         .contains("was lost", "empty the field 'state'")
                         .doesNotContain("taken over soon"));
             }
+        }
+    }
+
+    @Test
+    void theLeaderShowsItsJobsAndStreamsAsTextAndAStandbySaysWhatItDoesNotKnow() throws Exception {
+        Files.createDirectories(PICTURES);
+        String[] working = {
+            "spring.main.sources=" + Working.class.getName(),
+            "lease.ttl=1h",
+            "lease.listeners=",
+            "lease.state.path=" + Files.createDirectory(directory.resolve("state"))
+        };
+        try (Browser browser = new Browser(directory);
+                Application leader = start("host-1", working)) {
+            leader.bean(FakeStream.class).reading(0).handle("1", () -> {});
+            await().until(() -> leader.bean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
+            leader.bean(ManualScheduler.class).runUntil(JobCluster.at("01 02:20"));
+            browser.open("http://localhost:" + leader.port() + "/actuator/lease/ui");
+            await().untilAsserted(() -> assertThat(browser.text())
+                    .containsPattern(
+                            "reports.send\\s+cron 0 0 2 \\* \\* \\*\\s+\\S.*\\d.*\\s+Failed\\s+\\S.*\\d.*\\s+No\\s+20 min")
+                    .containsPattern("reports.collect\\s+fixed delay PT1M\\s+\\S.*\\d.*\\s+Succeeded")
+                    .containsPattern(Pattern.quote(HOSTILE) + "\\s+Reads\\s+\\d+ \\w+\\s+1\\s+0\\s+0\\s+0")
+                    .doesNotContain("Only the leader knows"));
+            assertThat(browser.run("return document.images.length").asInt()).isZero();
+            pictureWithoutOverflow(browser, "work");
+
+            try (Application standby = start("host-2", working)) {
+                browser.open("http://localhost:" + standby.port() + "/actuator/lease/ui");
+                await().untilAsserted(() -> assertThat(browser.text())
+                        .contains("reports.send", "Only the leader knows the last run", "Not here")
+                        .doesNotContain("Failed"));
+                pictureWithoutOverflow(browser, "work-standby");
+            }
+        }
+    }
+
+    @Test
+    void thePageShowsTheStreamsOfPartitionsAndTheirFailures() throws Exception {
+        Files.createDirectories(PICTURES);
+        try (Browser browser = new Browser(directory);
+                PartitionedApplication application = PartitionedApplication.start(
+                        PartitionedApplication.newDatabase(),
+                        new PartitionedApplication.Work(),
+                        "spring.main.web-application-type=servlet",
+                        "spring.main.sources=" + FakeStream.class.getName())) {
+            browser.open("http://localhost:" + application.port() + "/actuator/lease/ui");
+            await().untilAsserted(
+                            () -> assertThat(browser.text()).containsPattern("fakeStream\\s+Reads\\s+2 readings"));
+
+            application.context().getBean(FakeStream.class).fail(1);
+
+            await().untilAsserted(() -> assertThat(browser.text())
+                    .containsPattern("fakeStream\\s+Fails")
+                    .contains("stream fakeStream, partition 1 failed"));
+            pictureWithoutOverflow(browser, "streams");
+            await().untilAsserted(() -> assertThat(browser.text()).contains("Partition 1: work fails"));
+        }
+    }
+
+    private static void pictureWithoutOverflow(Browser browser, String name) throws Exception {
+        for (int width : List.of(390, 1280)) {
+            browser.picture(width, width < 1000 ? 1500 : 1000, "light", PICTURES.resolve(name + "-" + width + ".png"));
+            assertThat(browser.run("return document.documentElement.scrollWidth")
+                            .asInt())
+                    .isEqualTo(width);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableScheduling
+    static class Working {
+        @Bean
+        ManualScheduler taskScheduler() {
+            return new ManualScheduler(JobCluster.at("01 01:55"));
+        }
+
+        @Bean(HOSTILE)
+        FakeStream stream() {
+            return new FakeStream();
+        }
+
+        @Bean
+        Reports reports() {
+            return new Reports();
+        }
+    }
+
+    static class Reports {
+        @LeaderOnly
+        @Scheduled(fixedDelayString = "1m")
+        public void collect() {}
+
+        @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        public void send() {
+            throw new IllegalStateException("The mail server is down");
         }
     }
 

@@ -6,6 +6,8 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.endpoint.LeaseView.Leader;
+import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.stream.Streams;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -41,11 +43,17 @@ final class LeaseEndpoint {
     private final List<LeaderLifecycle> lifecycles;
     private final @Nullable LeaseInstances instances;
     private final List<Partitions> partitioned;
+    private final @Nullable Streams streams;
 
-    LeaseEndpoint(List<LeaderLifecycle> lifecycles, @Nullable LeaseInstances instances, List<Partitions> partitioned) {
+    LeaseEndpoint(
+            List<LeaderLifecycle> lifecycles,
+            @Nullable LeaseInstances instances,
+            List<Partitions> partitioned,
+            @Nullable Streams streams) {
         this.lifecycles = lifecycles;
         this.instances = instances;
         this.partitioned = partitioned;
+        this.streams = streams;
     }
 
     /**
@@ -59,12 +67,13 @@ final class LeaseEndpoint {
     @ReadOperation
     Leases read() {
         Instant now = Instant.now();
+        List<StreamStatus> all = streams == null ? List.of() : streams.status();
         return new Leases(
                 now,
                 lifecycles.stream()
-                        .map(lifecycle -> LeaseView.of(lifecycle, instances, now))
+                        .map(lifecycle -> LeaseView.of(lifecycle, instances, all, now))
                         .toList(),
-                partitioned.stream().collect(Collectors.toMap(Partitions::name, PartitionsView::of)));
+                partitioned.stream().collect(Collectors.toMap(Partitions::name, each -> PartitionsView.of(each, all))));
     }
 
     /**

@@ -5,6 +5,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.stream.Streams;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
@@ -28,11 +29,13 @@ final class LeaseEndpointAutoConfiguration {
     LeaseEndpoint leaseEndpoint(
             ObjectProvider<LeaderLifecycle> lifecycles,
             ObjectProvider<LeaseInstances> instances,
-            ObjectProvider<Partitions> partitioned) {
+            ObjectProvider<Partitions> partitioned,
+            ObjectProvider<Streams> streams) {
         return new LeaseEndpoint(
                 lifecycles.stream().toList(),
                 instances.getIfAvailable(),
-                partitioned.stream().toList());
+                partitioned.stream().toList(),
+                streams.getIfAvailable());
     }
 
     @Bean

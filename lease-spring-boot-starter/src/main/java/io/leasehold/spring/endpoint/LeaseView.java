@@ -7,6 +7,7 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.internal.stream.StreamStatus;
 import io.leasehold.store.LeaseRecord.Term;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +40,9 @@ record LeaseView(
         long unconfirmedStreak,
         long refusedCommits,
         Listeners listeners,
-        List<Term> terms) {
+        List<Term> terms,
+        List<JobView> jobs,
+        List<StreamView> streams) {
 
     record Leader(String holder, long epoch, @Nullable Instant since) {}
 
@@ -72,7 +75,8 @@ record LeaseView(
             int inFlight,
             @Nullable String failure) {}
 
-    static LeaseView of(LeaderLifecycle lifecycle, @Nullable LeaseInstances known, Instant now) {
+    static LeaseView of(
+            LeaderLifecycle lifecycle, @Nullable LeaseInstances known, List<StreamStatus> streams, Instant now) {
         LeaderLease lease = lifecycle.lease();
         LeaseStatus status = lease.status();
         return new LeaseView(
@@ -85,7 +89,11 @@ record LeaseView(
                 status.unverifiedStreak(),
                 lease.counts().commits().getOrDefault(CommitOutcome.FENCED, 0L),
                 listeners(lifecycle.listeners()),
-                status.terms());
+                status.terms(),
+                lifecycle.jobs().stream()
+                        .map(job -> JobView.of(job, lease.isHeld()))
+                        .toList(),
+                StreamView.of(lease.settings().name(), streams));
     }
 
     /** The last term is the leader's, unless it has ended. Another kind of client may lead without a history. */

@@ -2,11 +2,12 @@ package io.leasehold.spring.endpoint;
 
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.internal.ProblemGroup;
+import io.leasehold.spring.internal.stream.StreamStatus;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A partitioned lease as this instance sees it: its {@link Partitions.Status}, its problems and its unconfirmed renewals. */
+/** A partitioned lease as this instance sees it: its {@link Partitions.Status}, problems, unconfirmed renewals and streams. */
 record PartitionsView(
         int total,
         int held,
@@ -18,9 +19,10 @@ record PartitionsView(
         @Nullable String stateFailure,
         List<ProblemGroup> problems,
         long unconfirmedRenewals,
-        long unconfirmedStreak) {
+        long unconfirmedStreak,
+        List<StreamView> streams) {
 
-    static PartitionsView of(Partitions partitions) {
+    static PartitionsView of(Partitions partitions, List<StreamStatus> streams) {
         Partitions.Status status = partitions.status();
         return new PartitionsView(
                 status.total(),
@@ -33,6 +35,7 @@ record PartitionsView(
                 partitions.stateFailure().orElse(null),
                 ProblemGroup.of(partitions.problems()),
                 partitions.unverifiedRenews(),
-                partitions.unverifiedStreak());
+                partitions.unverifiedStreak(),
+                StreamView.of(partitions.name(), streams));
     }
 }

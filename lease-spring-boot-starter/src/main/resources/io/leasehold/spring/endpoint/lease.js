@@ -126,15 +126,68 @@ function terms(terms, now) {
     el('span', '', ended ? reason : 'leads'))));
 }
 
+/** A cell of a table, with an optional second line. */
+function cell(value, isBad, more) {
+  return el('td', '', el('span', isBad ? 'bad' : '', String(value)), ...more ? [el('small', '', more)] : []);
+}
+
+/** Each row is a name and its cells. In a narrow window, a cell shows the heading of its column itself. */
+function table(title, headings, rows, remark) {
+  if (!rows.length) return [];
+  const heading = (scope, text) => Object.assign(el('th', '', text), {scope});
+  const body = rows.map(([name, ...cells]) => {
+    cells.forEach((cell, i) => cell.dataset.heading = headings[i + 1]);
+    return el('tr', '', heading('row', name), ...cells);
+  });
+  const table = el('table', '',
+    el('thead', '', el('tr', '', ...headings.map(text => heading('col', text)))),
+    el('tbody', '', ...body));
+  table.ariaLabel = title;
+  return [el('section', 'work', table, ...remark ? [el('p', 'place', remark)] : [])];
+}
+
+function jobs({jobs, instance}) {
+  const leads = instance.role === 'leader';
+  const rows = jobs.map(({name, schedule, lastRun, outcome, nextRun, running, overdueSeconds, missed}) => [
+    name,
+    cell(schedule),
+    cell(lastRun ? clock(lastRun) : leads ? 'None known' : 'Unknown'),
+    cell({success: 'Succeeded', failure: 'Failed'}[outcome] ?? '–', outcome === 'failure'),
+    cell(nextRun ? clock(nextRun) : '–'),
+    cell(running ? 'Yes' : 'No'),
+    cell(overdueSeconds ? time(overdueSeconds * 1000) : overdueSeconds === 0 ? 'No' : 'Unknown', overdueSeconds,
+      missed ? `${missed} missed` : '')]);
+  return table('Jobs', ['Job', 'Schedule', 'Last run', 'Outcome', 'Next run', 'Running', 'Overdue'], rows,
+    leads ? '' : 'Only the leader knows the last run, and whether a job is overdue.');
+}
+
+function streams(streams) {
+  const rows = streams.map(({name, readings, handled, reconnects, failures, forgottenPositions, silenceSeconds, failure}) => [
+    name,
+    cell(failure ? 'Fails' : silenceSeconds == null ? 'Not here' : readings ? 'Reads' : 'Reconnects', failure,
+      readings > 1 ? some(readings, 'reading') : ''),
+    cell(silenceSeconds == null ? '–' : time(silenceSeconds * 1000)),
+    cell(handled),
+    cell(reconnects),
+    cell(failures),
+    cell(forgottenPositions, forgottenPositions)]);
+  return table('Streams', ['Stream', 'Status', 'Silent for', 'Handled', 'Reconnects', 'Failures', 'Positions given up'], rows,
+    'The counts are those of this instance, since its start.');
+}
+
+/** A note for each failure. Several sources can report the same one. */
+const notes = (...failures) => [...new Set(failures)].filter(Boolean).map(failure => el('p', 'note', failure));
+
 function article(lease, now) {
-  const failures = [lease.instance.failure, lease.listeners.failure].filter(Boolean);
   return el('article', '',
     ...headline(lease, now),
     ...others(lease),
-    ...failures.map(failure => el('p', 'note', failure)),
+    ...notes(lease.instance.failure, lease.listeners.failure, ...lease.streams.map(stream => stream.failure)),
     ...lease.terms.length ? [strip(lease.terms, now)] : [],
     el('section', 'facts', instance(lease, now), listeners(lease),
       renewals(lease), count('Refused commits', lease.refusedCommits)),
+    ...jobs(lease),
+    ...streams(lease.streams),
     ...lease.terms.length ? [el('h3', '', 'The last terms'), terms(lease.terms, now)] : [],
     el('p', 'place', `Kept in ${lease.location}`));
 }
@@ -150,7 +203,7 @@ function problem({kind, count, partitions, descriptions}) {
 }
 
 /** Who works on which partitions. */
-function shares(name, {total, held, share, free, moved, failure, stateFailure, problems, instances, ...counts}) {
+function shares(name, {total, held, share, free, moved, failure, stateFailure, problems, instances, streams: read, ...counts}) {
   const all = Object.entries(instances);
   const strip = el('div', 'strip', ...all.map(([id, numbers]) => {
     const part = of(id, el('span', '', el('b', '', short(id), el('small', '', some(numbers.length, 'partition')))));
@@ -167,7 +220,7 @@ function shares(name, {total, held, share, free, moved, failure, stateFailure, p
   return el('article', '',
     el('h2', free === total ? 'bad' : '', free === total ? 'Nobody works on ' : '', el('b', '', name)),
     el('p', 'since', `${some(total, 'partition')} on ${some(all.length, 'instance')}`),
-    ...[...new Set([stateFailure, failure])].filter(Boolean).map(text => el('p', 'note', text)),
+    ...notes(stateFailure, failure, ...read.map(stream => stream.failure)),
     ...problems.map(problem),
     strip,
     el('section', 'facts',
@@ -175,6 +228,7 @@ function shares(name, {total, held, share, free, moved, failure, stateFailure, p
       fact('Partitions without an instance', String(free), free && !stateFailure && !problems.length ? 'They are taken over soon' : '', free),
       fact('Partitions given away', String(moved), 'By this instance, since its start'),
       renewals(counts)),
+    ...streams(read),
     el('ul', 'terms shares', ...all.map(([id, numbers]) => el('li', '',
       of(id, el('span', 'who', short(id))),
       el('span', '', numbers.length ? `Partitions ${numbers.join(', ')}` : 'No partitions')))));
