@@ -133,10 +133,10 @@ groups:
 
       # An instance has at most 20 of these series for each lease.
       - alert: LeasePartitionHasProblem
-        # Failing commits show only briefly, because the work begins again.
+        # Failing commits and failing work show only briefly, because the work begins again.
         expr: |
           lease_partitions_problem == 1
-          or max_over_time(lease_partitions_problem{kind="commits_fail"}[10m]) == 1
+          or max_over_time(lease_partitions_problem{kind=~"commits_fail|work_fails"}[10m]) == 1
         for: 2m
         labels:
           severity: warning
@@ -144,3 +144,53 @@ groups:
           summary: 'Partition {{ $labels.partition }} of {{ $labels.name }} has a problem on {{ $labels.instance }}: {{ $labels.kind }}.'
           look_at: The instance's health, which has the cause. lease_partitions_problems counts all its problems.
           action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.
+
+      # Only the leader has a value; the others have NaN, which max ignores. The range bridges a hand-over.
+      - alert: LeaseJobOverdue
+        expr: max by (namespace, name, task) (max_over_time(lease_job_overdue_seconds[5m])) > 15 * 60
+        labels:
+          severity: warning
+        annotations:
+          summary: A run of the job {{ $labels.task }} of {{ $labels.name }} has been due for more than 15 minutes.
+          look_at: The leader's live page and log. They show whether the run failed, was missed or is still running.
+          action: Fix what fails or hangs, and make up for the run if it matters. The alert ends after the next completed run.
+
+      # A broken connection of a healthy stream is a failure too, so failures alone say little. The three cases are:
+      # 1. Each reading fails more than once a minute, and no event commits.
+      # 2. The source doesn't answer, so each failure takes a silence timeout.
+      # 3. An event hangs.
+      # The sums are over all instances, because a failing stream moves from one to the next.
+      - alert: LeaseStreamFails
+        expr: |
+          (
+            sum by (namespace, name, stream) (increase(lease_stream_failures_total[5m]))
+              > 5 * clamp_min(sum by (namespace, name, stream) (avg_over_time(lease_stream_readings[5m])), 1)
+              or
+            sum by (namespace, name, stream) (increase(lease_stream_failures_total[15m])) >= 2
+              and max by (namespace, name, stream) (max_over_time(lease_stream_silence_seconds[15m])) > 10 * 60
+          )
+            unless
+          sum by (namespace, name, stream) (increase(lease_stream_handled_total[5m])) > 0
+            or
+          max by (namespace, name, stream) (lease_stream_failing == 1 and lease_stream_silence_seconds > 60)
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: The stream {{ $labels.stream }} of {{ $labels.name }} keeps failing, or one of its events hangs.
+          look_at: The health and the logs of the instances. For an event that hangs, a thread dump.
+          action: Repair the source or the connection to it, or fix the handling of the event. The stream continues by itself.
+
+      # A position is often given up just after a start, before the first scrape. increase() can't see that step.
+      - alert: LeaseStreamPositionForgotten
+        expr: |
+          increase(lease_stream_positions_forgotten_total[1h]) > 0
+            or
+          max_over_time(lease_stream_positions_forgotten_total[1h]) > 0
+            unless max_over_time(lease_stream_positions_forgotten_total[1d] offset 1h)
+        labels:
+          severity: warning
+        annotations:
+          summary: The stream {{ $labels.stream }} of {{ $labels.name }} gave up a position, so events may be lost or repeated.
+          look_at: The log of {{ $labels.instance }}, which has the time and the partition.
+          action: Compare your data with the source. Let the source keep its events for longer than an outage lasts.

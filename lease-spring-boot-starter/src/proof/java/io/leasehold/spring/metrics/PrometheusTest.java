@@ -32,7 +32,8 @@ class PrometheusTest {
                         "test",
                         "rules",
                         "src/proof/resources/lease-alerts-test.yml",
-                        "src/proof/resources/lease-alerts-day-test.yml")
+                        "src/proof/resources/lease-alerts-day-test.yml",
+                        "src/proof/resources/lease-alerts-work-test.yml")
                 .redirectErrorStream(true)
                 .start();
         String output = new String(tests.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -8,6 +8,8 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.FakeStream;
+import io.leasehold.spring.LeaderOnly;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -15,8 +17,11 @@ import java.time.Duration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 
 /** An application that Prometheus can scrape, with all of Spring Boot's own auto-configurations. */
 record MeteredApplication(ConfigurableApplicationContext context) implements AutoCloseable {
@@ -80,5 +85,22 @@ record MeteredApplication(ConfigurableApplicationContext context) implements Aut
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
-    static class Configured {}
+    @EnableScheduling
+    static class Configured {
+        @Bean
+        FakeStream feed() {
+            return new FakeStream();
+        }
+
+        @Bean
+        Report report() {
+            return new Report();
+        }
+    }
+
+    static class Report {
+        @LeaderOnly
+        @Scheduled(fixedDelayString = "1h")
+        public void send() {}
+    }
 }

@@ -48,6 +48,12 @@ class MonitoringFilesTest {
             application.context().getBean(Partitions.class).start();
             await().until(() ->
                     application.meters().find("lease.partitions.problem").gauge() != null);
+            await().until(() -> application.meters().find("lease.job.missed").meter() != null
+                    && application
+                                    .meters()
+                                    .find("lease.stream.positions.forgotten")
+                                    .meter()
+                            != null);
             meters = application.meters().getMeters().stream()
                     .map(meter -> meter.getId().getName())
                     .filter(name -> name.startsWith("lease."))
@@ -104,7 +110,9 @@ class MonitoringFilesTest {
         Set<String> own =
                 meters.stream().filter(name -> !name.endsWith(".active")).collect(Collectors.toSet());
         assertThat(own)
-                .isEqualTo(Manual.page("monitoring.md").table("## Metrics").keySet());
+                .isEqualTo(Stream.of("## Metrics", "## Jobs", "## Streams")
+                        .flatMap(heading -> Manual.page("monitoring.md").table(heading).keySet().stream())
+                        .collect(Collectors.toSet()));
     }
 
     @Test
