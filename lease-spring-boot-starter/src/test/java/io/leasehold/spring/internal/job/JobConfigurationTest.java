@@ -9,6 +9,7 @@ import static org.mockito.Mockito.mock;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.internal.job.JobCluster.Work;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Clock;
@@ -215,6 +216,37 @@ class JobConfigurationTest {
         assertThat(context.getBean(LeaderLifecycle.class).jobs())
                 .extracting(JobStatus::name)
                 .containsExactly("job.run", "second.run");
+    }
+
+    @Test
+    void aJobOfAChildContextIsCaughtUpUnderTheLeaseOfItsParent() {
+        JobCluster.Instance parent = cluster.lead("01 01:00", EverySecond.class);
+        for (String time : List.of("01 01:00", "01 03:00", "01 04:00")) {
+            try (AnnotationConfigApplicationContext child = new AnnotationConfigApplicationContext()) {
+                ManualScheduler scheduler = new ManualScheduler(at(time));
+                child.setParent(parent.context());
+                child.registerBean(ManualScheduler.class, () -> scheduler);
+                child.registerBean("nightly", Nightly.class);
+                child.register(LeaderOnlyPostProcessor.class, JobCluster.Scheduling.class);
+                child.refresh();
+
+                scheduler.runDue();
+
+                assertThat(parent.jobs()).extracting(JobStatus::name).containsExactly("job.run", "nightly.run");
+            }
+        }
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    @Test
+    void aTimeThatPassesWhileTheContextIsStoppedIsCaughtUp() {
+        JobCluster.Instance leader = cluster.lead("01 01:00", Nightly.class);
+
+        leader.context().stop();
+        leader.runUntil("01 03:00").context().start();
+
+        leader.awaitLeading().scheduler().runDue();
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
     @Test

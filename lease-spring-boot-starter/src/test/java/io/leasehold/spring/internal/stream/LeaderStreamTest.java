@@ -27,6 +27,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -318,6 +321,49 @@ class LeaderStreamTest {
                         assertThat(listeners(failing).startFailures()).isEqualTo(5);
                     });
                 });
+    }
+
+    @Test
+    void theSilenceTimeoutOfTheLeaseReplacesASilentConnection() {
+        Source source = new Source();
+        AtomicLong nowNs = new AtomicLong();
+        application(source)
+                .withPropertyValues("lease.leases.feed.silence-timeout=30s")
+                .withInitializer(context -> context.getBeanFactory().addBeanPostProcessor(new BeanPostProcessor() {
+                    @Override
+                    public Object postProcessBeforeInitialization(Object bean, String name) {
+                        if (bean instanceof Streams streams) {
+                            streams.setClock(nowNs::get);
+                        }
+                        return bean;
+                    }
+                }))
+                .run(context -> {
+                    source.reading(0).keepAlive("7");
+
+                    nowNs.addAndGet(TimeUnit.SECONDS.toNanos(30));
+                    await().until(() ->
+                            context.getBean(Streams.class).status().get(0).reconnects() == 1
+                                    && listeners(context).startFailure() == null
+                                    && source.partitions().isEmpty());
+                    nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1));
+
+                    assertThat(source.reading(0).position()).contains("7");
+                });
+    }
+
+    @Test
+    void aStreamResumesAfterARestartOfTheContext() {
+        Source source = new Source();
+        application(source).run(context -> {
+            source.reading(0).handle("1", insert(context, 1));
+
+            context.stop();
+            await().until(() -> source.partitions().isEmpty());
+            context.start();
+
+            assertThat(source.reading(0).position()).contains("1");
+        });
     }
 
     @Test
