@@ -27,7 +27,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 record MeteredApplication(ConfigurableApplicationContext context) implements AutoCloseable {
 
     static MeteredApplication start(LeaseStore leases, StateStore states) {
-        return new MeteredApplication(new SpringApplicationBuilder(Configured.class)
+        return new MeteredApplication(new SpringApplicationBuilder(Configured.class, Work.class)
                 .properties(
                         "lease.name=orders",
                         "lease.ttl=1h",
@@ -85,8 +85,11 @@ record MeteredApplication(ConfigurableApplicationContext context) implements Aut
 
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
+    static class Configured {}
+
+    @Configuration(proxyBeanMethods = false)
     @EnableScheduling
-    static class Configured {
+    static class Work {
         @Bean
         FakeStream feed() {
             return new FakeStream();
