@@ -13,6 +13,7 @@ import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChange;
 import japicmp.model.JApiCompatibilityChangeType;
 import japicmp.model.JApiHasAccessModifier;
+import japicmp.model.JApiMethod;
 import java.io.IOException;
 import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
@@ -99,13 +100,21 @@ class ApiCompatibilityTest {
         type.getFields().forEach(field -> report(name + "#" + field.getName(), field, found));
         Stream.<JApiBehavior>concat(
                         type.getConstructors().stream().filter(ApiCompatibilityTest::wasVisible),
-                        type.getMethods().stream())
+                        type.getMethods().stream().filter(method -> !isNewElementWithDefault(method)))
                 .forEach(member -> {
                     report(name + "#" + signature(member), member, found);
                     member.getParameters()
                             .forEach(parameter -> report(name + "#" + signature(member), parameter, found));
                 });
         type.getMethods().forEach(method -> report(name + "#" + signature(method), method.getReturnType(), found));
+    }
+
+    /** The tool takes it for an abstract method, but existing uses of the annotation get the default. */
+    private static boolean isNewElementWithDefault(JApiMethod method) {
+        return method.getOldMethod().isEmpty()
+                && method.getNewMethod()
+                        .filter(added -> added.getAttribute("AnnotationDefault") != null)
+                        .isPresent();
     }
 
     private static boolean wasVisible(JApiHasAccessModifier member) {
