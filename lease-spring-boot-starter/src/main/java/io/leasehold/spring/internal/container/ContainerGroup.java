@@ -6,6 +6,7 @@ import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.Waits;
 import io.leasehold.spring.internal.stream.StreamStatus;
 import java.util.Collection;
 import java.util.List;
@@ -194,6 +195,28 @@ public final class ContainerGroup {
         admission.close();
         awaitQuiet();
         progress.enter(Stage.HELD_BACK);
+    }
+
+    /**
+     * Stops the containers that ran without the lease, and waits for them, at most for the drain timeout. The context closes their
+     * clients next, and a consumer that is still connecting may then never return. The containers of a term are left to {@link
+     * #awaitStopped()}.
+     */
+    void awaitStoppedOnStandby() {
+        if (progress.stage() != Stage.HELD_BACK) {
+            return;
+        }
+        stopWithoutLease();
+        Predicate<ManagedContainer> busy = container -> !container.isQuiet();
+        Waits.pollWhile(() -> !names(busy).isEmpty(), lease.settings().drainTimeout());
+        List<String> overdue = names(busy);
+        if (!overdue.isEmpty()) {
+            LOG.warn(
+                    "Lease {}: listeners {} were started on this standby, and didn't stop within the drain timeout. This"
+                            + " instance can't lead before they have stopped",
+                    name(),
+                    overdue);
+        }
     }
 
     private void awaitQuiet() {

@@ -221,6 +221,7 @@ public final class ManagedLease {
     private void close(CompletableFuture<Void> done) {
         try {
             lease.close();
+            group.awaitStoppedOnStandby();
         } catch (RuntimeException e) {
             LOG.error("Lease {} could not be closed", name(), e);
         } finally {
