@@ -2,6 +2,10 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.times;
+import static org.mockito.Mockito.verify;
+import static org.mockito.Mockito.when;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
@@ -31,14 +35,10 @@ class RedisStreamContainerTest {
     @Test
     void aSubscriptionThatIsStillReadingIsWaitedForAndCancelledAgain() {
         Streams streams = new Streams(reading);
-        try (Replica replica = Replica.start(store, context -> {
-            context.registerBean("orders", StreamMessageListenerContainer.class, () -> {
-                GuardedStreamMessageListenerContainer<String, MapRecord<String, String, String>> guarded =
-                        GuardedStreamMessageListenerContainer.of(streams);
-                guarded.receive(StreamOffset.fromStart("orders"), entry -> {});
-                return guarded;
-            });
-        })) {
+        try (Replica replica = Replica.start(
+                store,
+                context ->
+                        context.registerBean("orders", StreamMessageListenerContainer.class, () -> guard(streams)))) {
             await().until(streams::isRunning);
             reading.active = true;
             other.start();
@@ -53,6 +53,38 @@ class RedisStreamContainerTest {
             await().until(other::isHeld);
             assertThat(replica.listeners().inFlight()).isZero();
         }
+    }
+
+    @Test
+    void aSubscriptionThatBeginsAfterTheStopIsCancelledWithoutAMessage() {
+        other.start();
+        await().until(other::isHeld);
+        try (Replica standby = Replica.start(
+                store,
+                context -> context.registerBean(
+                        "orders", StreamMessageListenerContainer.class, () -> guard(new Streams(reading))))) {
+            reading.active = true;
+            await().until(() -> reading.cancelled.get() > 0);
+            reading.active = false;
+            assertThat(standby.listeners().inFlight()).isZero();
+        }
+    }
+
+    @Test
+    void aStartWaitsUntilTheSubscriptionHasBegun() {
+        Subscription late = mock(Subscription.class);
+        when(late.isActive()).thenReturn(false, true);
+        StreamMessageListenerContainer<?, ?> container = guard(new Streams(late));
+
+        container.start();
+
+        verify(late, times(2)).isActive();
+    }
+
+    private static StreamMessageListenerContainer<?, ?> guard(Streams streams) {
+        var guarded = GuardedStreamMessageListenerContainer.of(streams);
+        guarded.receive(StreamOffset.fromStart("orders"), entry -> {});
+        return guarded;
     }
 
     private static final class Reading implements Subscription {

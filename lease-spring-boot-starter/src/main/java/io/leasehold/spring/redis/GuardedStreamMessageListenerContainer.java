@@ -2,6 +2,8 @@ package io.leasehold.spring.redis;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.Waits;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +36,9 @@ import org.springframework.data.redis.stream.Subscription;
  */
 public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         implements StreamMessageListenerContainer<K, V> {
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(1);
+
+    private final Object lifecycleLock = new Object();
     private final StreamMessageListenerContainer<K, V> container;
     private final Map<Subscription, StreamSubscriber> subscriptions = new ConcurrentHashMap<>();
     private volatile @Nullable ListenerContainer guard;
@@ -89,12 +94,25 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         return guard == null && container.isAutoStartup();
     }
 
+    /**
+     * Waits up to a second for the subscriptions' threads. A subscription whose thread hasn't begun would miss a stop, and the
+     * next start would give it a second thread.
+     */
     @Override
     public void start() {
-        if (!container.isRunning()) {
-            subscriptions.values().forEach(StreamSubscriber::reset);
+        synchronized (lifecycleLock) {
+            if (!container.isRunning()) {
+                subscriptions.values().forEach(StreamSubscriber::reset);
+                container.start();
+                Waits.pollWhile(this::isAnyPending, START_TIMEOUT);
+            }
         }
-        container.start();
+    }
+
+    private boolean isAnyPending() {
+        return subscriptions.entrySet().stream()
+                .anyMatch(
+                        entry -> !entry.getKey().isActive() && entry.getValue().failure() == null);
     }
 
     /**
@@ -103,12 +121,16 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
      */
     @Override
     public void stop() {
-        container.stop();
+        synchronized (lifecycleLock) {
+            container.stop();
+        }
     }
 
     @Override
     public void stop(Runnable callback) {
-        container.stop(callback);
+        synchronized (lifecycleLock) {
+            container.stop(callback);
+        }
     }
 
     @Override
@@ -150,8 +172,10 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
 
     /** Ends what a thread pool has begun only after the stop that was to end it. */
     void cancelStrays() {
-        if (!container.isRunning()) {
-            subscriptions.keySet().stream().filter(Subscription::isActive).forEach(Cancelable::cancel);
+        synchronized (lifecycleLock) {
+            if (!container.isRunning()) {
+                subscriptions.keySet().stream().filter(Subscription::isActive).forEach(Cancelable::cancel);
+            }
         }
     }
 

@@ -34,6 +34,7 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
     @Override
     protected void holdBack() {
         container.follow(this);
+        container.cancelStrays();
     }
 
     /** A subscription that was still reading when the container is started again would never be resumed. */
