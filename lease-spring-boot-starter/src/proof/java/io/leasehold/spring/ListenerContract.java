@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
@@ -86,8 +87,8 @@ abstract class ListenerContract {
     @AfterEach
     void nothingWasHandledTwiceAtOnceOrWithoutTheLease() {
         proceed.countDown();
-        replicas.forEach(ListeningReplica::close);
         try {
+            assertAll(replicas.stream().map(replica -> replica::close));
             for (ListeningReplica replica : replicas) {
                 assertThat(replica.container().isRunning()).isFalse();
                 assertThat(replica.received().messages()).allMatch(message -> message.held() || clockJumps);
