@@ -59,10 +59,13 @@ class ArchitectureTest {
         "io.leasehold.memory..",
         "io.leasehold.jdbc..",
         "io.leasehold.redis..",
-        "io.leasehold.kubernetes.."
+        "io.leasehold.kubernetes..",
+        "io.leasehold.s3..",
+        "io.leasehold.mongodb.."
     };
-    private static final String[] STORES =
-            Stream.concat(Stream.of(STORE, STATE), Stream.of(BACK_ENDS)).toArray(String[]::new);
+    private static final String[] STORES = Stream.concat(
+                    Stream.of(STORE, STATE, "io.leasehold.versioned.."), Stream.of(BACK_ENDS))
+            .toArray(String[]::new);
 
     @ArchTest
     static final ArchRule CORE_KNOWS_NO_SPRING = noClasses()
@@ -232,6 +235,24 @@ class ArchitectureTest {
                             || type.getName().equals("io.fabric8.kubernetes.client.KubernetesClient"),
                     "no types of fabric8 but the client"))
             .because("the client is the application's own, and all that a store needs of it");
+
+    @ArchTest
+    static final ArchRule THE_AWS_SDK_IN_ONE_PLACE = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.leasehold.s3")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("software.amazon..")
+            .because("it is optional");
+
+    @ArchTest
+    static final ArchRule THE_MONGODB_DRIVER_IN_ONE_PLACE = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.leasehold.mongodb")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("com.mongodb..", "org.bson..")
+            .because("it is optional");
 
     @ArchTest
     static final ArchRule NOBODY_ENDS_THE_PROCESS = noClasses()

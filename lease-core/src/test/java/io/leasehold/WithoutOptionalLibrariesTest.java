@@ -25,7 +25,8 @@ import tools.jackson.databind.ObjectMapper;
 /** The library as it is for an application that brings none of the optional jars. */
 class WithoutOptionalLibrariesTest {
     /** What needs the library of its store; everything else needs none. */
-    private static final List<String> WITH_LIBRARY = List.of("io.leasehold.kubernetes.", "io.leasehold.redis.");
+    private static final List<String> WITH_LIBRARY =
+            List.of("io.leasehold.kubernetes.", "io.leasehold.redis.", "io.leasehold.s3.", "io.leasehold.mongodb.");
 
     private final URLClassLoader needed = new URLClassLoader(
             Stream.of(
@@ -58,6 +59,8 @@ class WithoutOptionalLibrariesTest {
             strings = {
                 "io.fabric8.kubernetes.client.KubernetesClient",
                 "io.lettuce.core.RedisClient",
+                "software.amazon.awssdk.services.s3.S3Client",
+                "com.mongodb.client.MongoClient",
                 "org.postgresql.PGConnection",
                 "ch.qos.logback.classic.Logger"
             })

@@ -22,6 +22,10 @@ final class ConfiguredStores implements LeaseStores {
                     + " spring.datasource.url",
             Store.KUBERNETES,
             "the library io.fabric8:kubernetes-client",
+            Store.S3,
+            "the library software.amazon.awssdk:s3",
+            Store.MONGODB,
+            "a com.mongodb.client.MongoClient bean, such as spring-boot-starter-mongodb makes",
             Store.REDIS,
             "a bean that is declared as LettuceConnectionFactory, such as spring-boot-starter-data-redis makes");
 

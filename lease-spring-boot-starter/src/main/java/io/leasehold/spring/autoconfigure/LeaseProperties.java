@@ -129,6 +129,10 @@ record LeaseProperties(
         KUBERNETES,
         /** In Redis. */
         REDIS,
+        /** In an S3 bucket. */
+        S3,
+        /** In MongoDB. */
+        MONGODB,
         /** Nowhere: this instance always leads, or the lease has no state. */
         NONE
     }

@@ -32,8 +32,12 @@ final class PropertyKeys {
     private PropertyKeys() {}
 
     private static List<String> globalKeys() {
-        List<Class<?>> types = new ArrayList<>(
-                List.of(LeaseProperties.class, LeaseRedisProperties.class, LeaseKubernetesProperties.class));
+        List<Class<?>> types = new ArrayList<>(List.of(
+                LeaseProperties.class,
+                LeaseRedisProperties.class,
+                LeaseKubernetesProperties.class,
+                LeaseS3Properties.class,
+                LeaseMongoProperties.class));
         if (hasJdbcKeys()) {
             types.add(LeaseJdbcProperties.class);
         }
