@@ -29,6 +29,7 @@ public final class MongoStores {
     public record Options(String database, String collection, Duration timeout) {}
 
     private final MongoDocuments documents;
+    private final MongoStateStore.Server states;
 
     private MongoStores(MongoClient client, Options options) {
         MongoDatabase database = client.getDatabase(options.database())
@@ -39,6 +40,9 @@ public final class MongoStores {
         MongoCollection<BsonDocument> collection = database.getCollection(options.collection(), BsonDocument.class)
                 .withTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
         this.documents = new MongoDocuments(collection);
+        OpenTransactions transactions = new OpenTransactions(client, options.timeout());
+        MongoCollection<BsonDocument> fences = database.getCollection(options.collection() + "_fences", BsonDocument.class);
+        this.states = new MongoStateStore.Server(documents, transactions, name -> new Fences(fences, options.timeout(), transactions, name));
     }
 
     /**
@@ -69,6 +73,6 @@ public final class MongoStores {
      * @return a new store, for one instance
      */
     public StateStore state(String name) {
-        return documents.state(name);
+        return new MongoStateStore(states, name);
     }
 }

@@ -1,5 +1,7 @@
 package io.leasehold.partition;
 
+import java.util.function.BiFunction;
+import io.leasehold.internal.state.ForwardingEnlistment;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
 import io.leasehold.internal.state.TransactionalState;
@@ -132,10 +134,20 @@ final class PartitionState extends TransactionalState {
 
     @Override
     public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
+        return joinWith((all, removed) -> stored.join(transaction, all, removed), entries, removals);
+    }
+
+    @Override
+    public Transactions.@Nullable Enlistment enlist(Object session) {
+        Transactions.Enlistment own = stored.enlist(session);
+        return own == null ? null : new ForwardingEnlistment(own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
+    }
+
+    private Transactions.Ending joinWith(BiFunction<Map<String, String>, Set<String>, Transactions.Ending> join, Map<String, String> entries, Set<String> removals) {
         enter();
         Transactions.Ending ending;
         try {
-            ending = pending.repeat(prefixed(entries), all -> stored.join(transaction, all, prefixed(removals)));
+            ending = pending.repeat(prefixed(entries), all -> join.apply(all, prefixed(removals)));
         } catch (RuntimeException | Error e) {
             commits.end();
             partition.joinFailed();

@@ -150,7 +150,7 @@ final class ConditionalSession implements StateSession {
                 return true;
             }
             boolean older = found.version().compareTo(known.version()) < 0;
-            if (older && store.database() != null && !setBack) {
+            if (older && store.isTransactional() && !setBack) {
                 setBack = true;
                 LOG.warn(
                         "The state at {} is back at {}, though epoch {} had written {}. The database has lost its last writes, so"

@@ -100,6 +100,38 @@ public interface StateSession {
         throw new UnsupportedOperationException("The state is in no database");
     }
 
+    /**
+     * Includes the state in a transaction of a database without JDBC. Does no I/O.
+     *
+     * @param session the driver's object for the transaction, such as MongoDB's {@code ClientSession}
+     * @return null if the transaction can't include the state
+     */
+    default @Nullable Enlistment enlist(Object session) {
+        return null;
+    }
+
+    /** The state in one transaction. Only the transaction's thread uses it. */
+    interface Enlistment {
+        /**
+         * Like {@link StateSession#tag}. If it fails, the transaction can still be joined.
+         *
+         * @throws StateStoreException if the transaction could not be tagged
+         */
+        void tag();
+
+        /**
+         * Like {@link StateSession#join}.
+         *
+         * @param limit how long this may wait for other transactions
+         * @param change makes the new entries; null to only fence the transaction
+         * @return to be told how the transaction has ended
+         */
+        Joined join(Duration limit, @Nullable UnaryOperator<Map<String, String>> change);
+
+        /** To be called once, after the transaction has ended and its outcome was reported. */
+        void close();
+    }
+
     /** A write that is part of a transaction. */
     interface Joined {
 

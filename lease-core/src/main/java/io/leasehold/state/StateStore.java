@@ -55,8 +55,27 @@ public interface StateStore {
     Map<String, String> snapshot();
 
     /**
-     * The database whose transactions can include the state. If it loses its last transactions, the state goes back together
-     * with their work, so a new leader accepts the older state.
+     * Whether transactions of the application can include the state. If such a database loses its last transactions, the state
+     * goes back together with their work, so a new leader accepts the older state.
+     *
+     * @return by default, whether there is a {@link #transactionalDataSource()}
+     */
+    default boolean isTransactional() {
+        return transactionalDataSource() != null;
+    }
+
+    /**
+     * Whether the transactions of a database without JDBC can include the state. Does no I/O.
+     *
+     * @param session the driver's object for a transaction, such as MongoDB's {@code ClientSession}
+     * @return true if {@link StateSession#enlist} would accept it
+     */
+    default boolean isReachedBySession(Object session) {
+        return false;
+    }
+
+    /**
+     * The SQL database whose transactions can include the state.
      *
      * @return the source of its connections; null if the state is in none
      */

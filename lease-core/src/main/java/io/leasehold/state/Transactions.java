@@ -60,7 +60,7 @@ public interface Transactions {
     /** The state of one term, as a transaction sees it. */
     interface TermState {
 
-        /** {@return the state's database, or null if it has none} */
+        /** {@return the state's SQL database, or null if it has none} */
         @Nullable
         DataSource database();
 
@@ -107,6 +107,16 @@ public interface Transactions {
         Ending join(Connection transaction, Map<String, String> entries, Set<String> removals);
 
         /**
+         * Includes the state in a transaction of a database without JDBC. Does no I/O.
+         *
+         * @param session the driver's object for the transaction, such as MongoDB's {@code ClientSession}
+         * @return null if the transaction can't include the state
+         */
+        default @Nullable Enlistment enlist(Object session) {
+            return null;
+        }
+
+        /**
          * Commits at once, whatever transaction this thread is in.
          *
          * @param entries what to set
@@ -135,6 +145,27 @@ public interface Transactions {
         default void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
             commitAlone(entries, removals);
         }
+    }
+
+    /** The state of one term in one transaction. Only the transaction's thread uses it. */
+    interface Enlistment {
+        /**
+         * Like {@link TermState#tag}. Call it before the transaction's first statement if possible. If it fails, the transaction
+         * can still be joined.
+         */
+        void tag();
+
+        /**
+         * Like {@link TermState#join}.
+         *
+         * @param entries what to set
+         * @param removals the keys to remove
+         * @return to be told how the transaction has ended
+         */
+        Ending join(Map<String, String> entries, Set<String> removals);
+
+        /** To be called once, after the transaction has ended and its outcome was reported. */
+        void close();
     }
 
     /** Waits for the end of a transaction. */

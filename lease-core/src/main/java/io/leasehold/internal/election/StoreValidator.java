@@ -122,7 +122,7 @@ public final class StoreValidator {
             // Both are new, or both were lost. A process that has just started can't tell the difference.
             return StateVersion.NONE;
         }
-        if (!head.newest().equals(StateVersion.NONE) && states.transactionalDataSource() != null) {
+        if (!head.newest().equals(StateVersion.NONE) && states.isTransactional()) {
             // A database that has lost its last checkpoints has also lost the work that was committed with them.
             return head.newest();
         }

@@ -1,5 +1,7 @@
 package io.leasehold.internal.state;
 
+import java.util.function.BiFunction;
+import java.time.Duration;
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.telemetry.Telemetry;
@@ -97,6 +99,16 @@ public final class FencedState extends TransactionalState {
 
     @Override
     public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
+        return joinWith((limit, update) -> session.join(transaction, limit, update), entries, removals);
+    }
+
+    @Override
+    public Transactions.@Nullable Enlistment enlist(Object transaction) {
+        StateSession.Enlistment own = session.enlist(transaction);
+        return own == null ? null : new ForwardingEnlistment(own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
+    }
+
+    private Transactions.Ending joinWith(BiFunction<Duration, @Nullable UnaryOperator<Map<String, String>>, StateSession.Joined> join, Map<String, String> entries, Set<String> removals) {
         requireUsable("commit");
         StateChange change = new StateChange(entries, removals);
         sizeLimit.check(change);
@@ -106,7 +118,7 @@ public final class FencedState extends TransactionalState {
         };
         try {
             // The time left in the term becomes the transaction's idle timeout, so a frozen leader loses the lock.
-            StateSession.Joined write = session.join(transaction, term.remaining(), change.isEmpty() ? null : update);
+            StateSession.Joined write = join.apply(term.remaining(), change.isEmpty() ? null : update);
             return committed -> transactionEnded(write, committed, change);
         } catch (StateFenceException e) {
             outcomes.fenced(e, 1);

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.state.Transactions;
 import io.leasehold.spring.internal.FencingStatus;
 import java.sql.Connection;
 import java.util.Optional;
@@ -37,6 +38,18 @@ final class Fencing implements FencingStatus {
         this.tagging = tagging;
     }
 
+    /** Null if the transaction can't include the state. */
+    Transactions.@Nullable Enlistment enlist(@Nullable CurrentTransaction current, Transactions.TermState state) {
+        Object session = current == null ? null : MongoSessions.sessionOf(current.transaction());
+        if (session != null) {
+            Transactions.Enlistment enlistment = state.enlist(session);
+            record(enlistment == null ? NotFenced.OTHER_CLIENT : null);
+            return enlistment;
+        }
+        TransactionConnection found = connection(current, state.database(), state::isReachedBy);
+        return found == null ? null : new JdbcEnlistment(state, found, current != null && current.isJta());
+    }
+
     /** The connection on which a transaction can include the state; null if there is none. */
     @Nullable
     TransactionConnection connection(
@@ -48,8 +61,11 @@ final class Fencing implements FencingStatus {
         return found;
     }
 
-    /** Why {@link #connection} has returned null. */
+    /** Why a transaction can't include the state. */
     static NotFenced reason(@Nullable CurrentTransaction current, @Nullable DataSource database) {
+        if (current != null && MongoSessions.sessionOf(current.transaction()) != null) {
+            return NotFenced.OTHER_CLIENT;
+        }
         if (database == null) {
             return NotFenced.NO_DATABASE;
         }
@@ -57,7 +73,10 @@ final class Fencing implements FencingStatus {
     }
 
     /** Whether the transaction's connection may be used before the application has used it. */
-    boolean mayTag(CurrentTransaction current) {
+    boolean mayTag(CurrentTransaction current, Transactions.TermState state) {
+        if (state.database() == null) {
+            return MongoSessions.sessionOf(current.transaction()) != null;
+        }
         if (tagging && ConnectionLookup.isRoutedLazily(current.transaction())) {
             warnOfMissingTag("its DataSource selects the database only with the first statement");
             return false;

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import java.util.Objects;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.state.StateStore;
 import java.time.Duration;
@@ -30,15 +31,15 @@ final class FencingCheck {
     private final List<StateStore> stores;
 
     FencingCheck(Fencing fencing, Stream<StateStore> stores) {
-        Set<@Nullable DataSource> databases = new HashSet<>();
+        Set<Object> databases = new HashSet<>();
         this.fencing = fencing;
-        this.stores = stores.filter(store -> databases.add(store.transactionalDataSource()))
+        this.stores = stores.filter(store -> databases.add(Objects.requireNonNullElse(store.transactionalDataSource(), store.getClass())))
                 .toList();
     }
 
     /** @param managers those that exist; empty if all are lazy */
     void run(List<Object> managers) {
-        if (stores.stream().allMatch(store -> store.transactionalDataSource() == null)) {
+        if (stores.stream().noneMatch(StateStore::isTransactional) && managers.stream().noneMatch(MongoSessions::isManager)) {
             fencing.record(NotFenced.NO_DATABASE);
         }
         for (Object manager : managers) {
@@ -51,6 +52,10 @@ final class FencingCheck {
     }
 
     private void check(Object manager, StateStore store) {
+        if (MongoSessions.isManager(manager)) {
+            fencing.record(MongoSessions.reaches(manager, store) ? synchronization((AbstractPlatformTransactionManager) manager) : NotFenced.OTHER_CLIENT);
+            return;
+        }
         DataSource database = store.transactionalDataSource();
         // The managers for JDBC, JPA and Hibernate have this property, but no common type.
         BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
@@ -60,14 +65,17 @@ final class FencingCheck {
         } else if (!(manager instanceof AbstractPlatformTransactionManager platform)
                 || (used == null && !(manager instanceof JtaTransactionManager))) {
             fencing.record(NotFenced.NO_CONNECTION);
-        } else if (platform.getTransactionSynchronization()
-                == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
+        } else if (synchronization(platform) != null) {
             fencing.record(NotFenced.NOT_SYNCHRONIZED);
         } else if (database.equals(used)) {
             fencing.record(null);
         } else {
             probe(platform, store);
         }
+    }
+
+    private static @Nullable NotFenced synchronization(AbstractPlatformTransactionManager manager) {
+        return manager.getTransactionSynchronization() == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER ? NotFenced.NOT_SYNCHRONIZED : null;
     }
 
     /** Runs an empty transaction. If the database doesn't answer, the application starts all the same. */

@@ -1,6 +1,5 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.transaction.TransactionConnection.Handle;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
@@ -23,9 +22,8 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
     /** Null if the transaction's manager isn't a bean, so that its begin went unnoticed. */
     private final @Nullable CurrentTransaction transaction = CurrentTransaction.get();
 
-    private @Nullable TransactionConnection connection;
+    private Transactions.@Nullable Enlistment enlistment;
     private boolean lookedUp;
-    private boolean tagged;
 
     /** Set once the changes are written in the transaction. */
     private Transactions.@Nullable Ending written;
@@ -56,7 +54,7 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
 
     /**
      * Tags the transaction, so that a successor can abort it. Doesn't throw, because Spring would not clean up a transaction that
-     * has just begun. Step 3 repeats a failed lookup of the connection.
+     * has just begun. Step 3 repeats a failed lookup.
      */
     private void begin() {
         if (transaction == null) {
@@ -64,12 +62,9 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         }
         transaction.add(this);
         try {
-            TransactionConnection found = state.database() != null && fencing.mayTag(transaction) ? connection() : null;
+            Transactions.Enlistment found = fencing.mayTag(transaction, state) ? enlistment() : null;
             if (found != null) {
-                try (Handle handle = found.open()) {
-                    state.tag(handle.connection());
-                    tagged = true;
-                }
+                found.tag();
             }
         } catch (RuntimeException e) {
             fencing.warnOfMissingTag(String.valueOf(e.getMessage()));
@@ -83,20 +78,13 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
 
     /** 3. Locks and writes the state just before the transaction commits. An exception rolls the transaction back. */
     void write() {
-        TransactionConnection found = connection();
+        Transactions.Enlistment found = enlistment();
         if (found == null) {
             fencing.warn(Fencing.reason(transaction, state.database()));
             state.checkCommit(changes.entries(), changes.removals());
             return;
         }
-        try (Handle handle = found.open()) {
-            written = state.join(handle.connection(), changes.entries(), changes.removals());
-            // From here on, the end of the write removes the tag.
-            tagged = false;
-            if (isJta()) {
-                state.restore(handle.connection());
-            }
-        }
+        written = found.join(changes.entries(), changes.removals());
     }
 
     /** 4. Reports the outcome to the state, or writes the changes now if the transaction could not include them. */
@@ -110,7 +98,7 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
                 state.commitAfterTransaction(changes.entries(), changes.removals());
             }
         } finally {
-            removeTag();
+            closeEnlistment();
         }
     }
 
@@ -129,32 +117,24 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
     }
 
     void requireFence() {
-        if (connection() == null) {
+        if (enlistment() == null) {
             throw new IllegalStateException("The transaction can't be fenced: "
                     + Fencing.reason(transaction, state.database()).reason() + ".");
         }
     }
 
     /** Null if the transaction can't include the state. */
-    private @Nullable TransactionConnection connection() {
+    private Transactions.@Nullable Enlistment enlistment() {
         if (!lookedUp) {
-            connection = fencing.connection(transaction, state.database(), state::isReachedBy);
+            enlistment = fencing.enlist(transaction, state);
             lookedUp = true;
         }
-        return connection;
+        return enlistment;
     }
 
-    /** JTA returns the connection to its pool during the completion, so it has to be restored before. */
-    private boolean isJta() {
-        return transaction != null && transaction.isJta();
-    }
-
-    private void removeTag() {
-        if (tagged && connection != null) {
-            tagged = false;
-            try (Handle handle = connection.open()) {
-                state.restore(handle.connection());
-            }
+    private void closeEnlistment() {
+        if (enlistment != null) {
+            enlistment.close();
         }
     }
 
@@ -204,10 +184,11 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         }
     }
 
+    /** JTA returns the connection to its pool during the completion. Closing a JDBC enlistment twice does no harm. */
     @Override
     public void beforeCompletion() {
-        if (isJta()) {
-            removeTag();
+        if (transaction != null && transaction.isJta()) {
+            closeEnlistment();
         }
     }
 

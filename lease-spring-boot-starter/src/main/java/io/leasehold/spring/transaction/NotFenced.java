@@ -2,12 +2,13 @@ package io.leasehold.spring.transaction;
 
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
-    NO_DATABASE("the state is not in a database. Move it to the transaction's database (lease.state.store=jdbc)"),
+    NO_DATABASE("the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb), and declare the transaction manager as a bean"),
+    OTHER_CLIENT("the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb, and use the primary MongoClient bean for both"),
     OTHER_DATABASE(
             "the transaction's connection can't update the state table. Put the state into the transaction's database"
                     + " (lease.jdbc.data-source), name its schema in lease.jdbc.state-table, and grant select and update on it"),
     NO_CONNECTION(
-            "the transaction manager exposes no JDBC connection. Only JDBC, JPA and JTA transactions can be fenced"),
+            "the transaction manager exposes no JDBC connection. A state in a SQL database needs a JDBC, JPA or JTA transaction"),
     NOT_ENLISTED(
             "no connection to the state's database is known to take part in the JTA transaction. Make an XA DataSource on that"
                     + " database the primary one, with auto-commit enabled outside transactions"),

@@ -1,0 +1,90 @@
+package io.leasehold.mongodb;
+
+import com.mongodb.client.ClientSession;
+import io.leasehold.state.StateStoreException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Lends the fence documents of one term to its transactions, each to one at a time. Thread-safe. */
+final class FencePool {
+
+    private final Fences fences;
+    private final TermDocument document;
+    private final long epoch;
+    private final String holder;
+    private final int initialSize;
+
+    /** The one that has been unused for the longest time is first. */
+    private final BlockingDeque<String> free;
+
+    FencePool(Fences fences, TermDocument document, long epoch, String holder, List<String> created) {
+        this.fences = fences;
+        this.document = document;
+        this.epoch = epoch;
+        this.holder = holder;
+        this.initialSize = created.size();
+        this.free = new LinkedBlockingDeque<>(created);
+    }
+
+    /**
+     * A transaction that has sent no statement can use any fence, even a new one. The others conflict unless their fence is
+     * unchanged since their first statement, so the oldest ones are left to them.
+     *
+     * @return null if none is free
+     */
+    @Nullable
+    String poll(ClientSession transaction) {
+        if (transaction.getOperationTime() != null) {
+            return free.pollFirst();
+        }
+        String fence = free.size() > 1 ? free.pollLast() : null;
+        return fence == null ? create(1).get(0) : fence;
+    }
+
+    /** Waits for a fence. */
+    String take(Duration limit) {
+        try {
+            String fence = free.pollFirst(limit.toNanos(), TimeUnit.NANOSECONDS);
+            if (fence == null) {
+                throw new StateStoreException(
+                        "All fence documents of the state at " + document.location() + " are in use");
+            }
+            return fence;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StateStoreException("Interrupted while waiting for the state at " + document.location(), e);
+        }
+    }
+
+    void tag(String fence, ClientSession transaction) {
+        fences.tag(fence, epoch, holder, transaction);
+    }
+
+    void giveBack(String fence) {
+        free.addLast(fence);
+    }
+
+    /**
+     * Replaces the free fences after one turned out to be sealed or deleted.
+     *
+     * @throws io.leasehold.state.StateFenceException if a successor has sealed them
+     */
+    void replace() {
+        document.verify();
+        List<String> created = create(initialSize);
+        free.clear();
+        free.addAll(created);
+    }
+
+    /** A successor that has missed the new documents fails to open the state after this write, and seals again. */
+    private List<String> create(int count) {
+        List<String> created = fences.create(epoch, holder, count);
+        document.write(UnaryOperator.identity());
+        return created;
+    }
+}

@@ -1,0 +1,165 @@
+package io.leasehold.mongodb;
+
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import io.leasehold.internal.json.Json;
+import io.leasehold.state.StateRecord;
+import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStoreException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** The part of one state in one transaction of the application. Used by the transaction's thread. */
+final class FencedTransaction implements StateSession.Enlistment {
+
+    /** New entries in the fence document. The state's document is locked while there is one. */
+    private record Checkpoint(String fence, StateRecord replaced, Map<String, String> entries) {}
+
+    private final ClientSession transaction;
+    private final TermDocument document;
+    private final FencePool pool;
+    private final Fences fences;
+    private final Runnable onClose;
+    
+    private int users;
+    private boolean waitsForMajority;
+    private @Nullable String fence;
+    private @Nullable Checkpoint checkpoint;
+
+    /** Null until the outcome of the checkpoint is known. */
+    private @Nullable Boolean outcome;
+
+    FencedTransaction(
+            ClientSession transaction, TermDocument document, FencePool pool, Fences fences, Runnable onClose) {
+        this.transaction = transaction;
+        this.document = document;
+        this.pool = pool;
+        this.fences = fences;
+        this.onClose = onClose;
+    }
+
+    /** Each call needs one of {@link #close()}. */
+    FencedTransaction retain() {
+        users++;
+        return this;
+    }
+
+    @Override
+    public void tag() {
+        if (fence == null && transaction.hasActiveTransaction()) {
+            fence = pool.poll(transaction);
+            if (fence != null) {
+                pool.tag(fence, transaction);
+            }
+        }
+    }
+
+    @Override
+    public StateSession.Joined join(Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {
+        // Also fails if the session has no transaction.
+        WriteConcern concern = transaction.getTransactionOptions().getWriteConcern();
+        waitsForMajority = concern != null && "majority".equals(concern.getWObject());
+        if (fence == null) {
+            fence = pool.take(limit);
+            pool.tag(fence, transaction);
+        }
+        String own = fence;
+        try {
+            if (change == null ? !fences.lock(transaction, own) : !write(own, limit, change)) {
+                throw new StateStoreException("The transaction can't include the state at " + document.location()
+                        + ": its fence document was sealed or deleted, or is newer than the transaction");
+            }
+        } catch (StateStoreException e) {
+            if (checkpoint == null) {
+                examine(own, e);
+            }
+            throw e;
+        }
+        return change == null ? committed -> committed : this::ended;
+    }
+
+    private boolean write(String own, Duration limit, UnaryOperator<Map<String, String>> change) {
+        Checkpoint earlier = checkpoint;
+        StateRecord replaced = earlier == null ? document.lock(limit) : earlier.replaced();
+        try {
+            Map<String, String> entries = Map.copyOf(change.apply(earlier == null ? replaced.entries() : earlier.entries()));
+            byte[] json = Json.writeEntries(entries);
+            requireWithinLimit(json.length, replaced);
+            if (!fences.write(transaction, own, replaced, json)) {
+                return false;
+            }
+            checkpoint = new Checkpoint(own, replaced, entries);
+            return true;
+        } finally {
+            if (checkpoint == null) {
+                document.rolledBack();
+            }
+        }
+    }
+
+    /** Checked again under the lock, because entries that are too large could never be copied into the state. */
+    private void requireWithinLimit(int size, StateRecord replaced) {
+        if (size > document.sizeLimit() && size > Json.writeEntries(replaced.entries()).length) {
+            throw new StateStoreException("The state at " + document.location() + " would have " + size
+                    + " bytes, and its store holds at most " + document.sizeLimit()
+                    + ". Nothing was written. Keep only checkpoints in the state, and data elsewhere.");
+        }
+    }
+
+    /** Throws a {@link io.leasehold.state.StateFenceException} if a successor has caused the failure. */
+    private void examine(String own, StateStoreException failure) {
+        try {
+            if (!fences.isUsable(own)) {
+                pool.replace();
+                fence = null;
+            }
+        } catch (StateStoreException e) {
+            failure.addSuppressed(e);
+        }
+    }
+
+    private boolean ended(boolean committed) {
+        Checkpoint written = checkpoint;
+        checkpoint = null;
+        if (written != null) {
+            outcome = complete(written, committed);
+        }
+        if (outcome == null) {
+            throw new StateStoreException("The outcome of a transaction on " + document.location() + " is unknown");
+        }
+        return outcome;
+    }
+
+    /** A commit that only the primary has can be rolled back. The copy of its checkpoint must not outlive it. */
+    private boolean complete(Checkpoint written, boolean committed) {
+        boolean durable;
+        try {
+            durable = (committed && waitsForMajority) || fences.hasCommitted(written.fence(), written.replaced());
+            if (committed && !durable) {
+                throw new StateStoreException("A change of the primary has rolled back a committed transaction on "
+                        + document.location() + ". The next term repeats its work. Use the write concern majority.");
+            }
+        } catch (RuntimeException | Error e) {
+            document.abandon();
+            throw e;
+        }
+        if (durable) {
+            document.committed(written.entries());
+        } else {
+            document.rolledBack();
+        }
+        return durable;
+    }
+
+    @Override
+    public void close() {
+        if (--users == 0) {
+            onClose.run();
+            if (fence != null) {
+                pool.giveBack(fence);
+            }
+        }
+    }
+}

@@ -1,0 +1,225 @@
+package io.leasehold.mongodb;
+
+import static com.mongodb.client.model.Filters.and;
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.exists;
+import static com.mongodb.client.model.Filters.gt;
+import static com.mongodb.client.model.Filters.lt;
+import static com.mongodb.client.model.Filters.nor;
+import static com.mongodb.client.model.Updates.combine;
+import static com.mongodb.client.model.Updates.inc;
+import static com.mongodb.client.model.Updates.set;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.DeleteManyModel;
+import com.mongodb.client.model.ReplaceOptions;
+import com.mongodb.client.model.UpdateManyModel;
+import io.leasehold.internal.json.Json;
+import io.leasehold.state.StateRecord;
+import io.leasehold.state.StateStoreException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.bson.BsonDocument;
+import org.bson.BsonInt64;
+import org.bson.BsonString;
+import org.bson.conversions.Bson;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fence documents of one state. Thread-safe.
+ *
+ * <p>MongoDB has no shared locks, and aborts a transaction that updates a document which has changed since the transaction began.
+ * So a transaction doesn't update the state, but a fence document that no other transaction is using. A successor seals all
+ * fence documents before it opens the state. That waits for the transactions which have updated one, and fails all later ones.
+ */
+final class Fences {
+
+    private static final String ID = "_id";
+    private static final String STATE = "state";
+    private static final String EPOCH = "epoch";
+    private static final String HOLDER = "holder";
+    private static final String SEALED = "sealed";
+    /** Incremented so that no update is a no-op, which would take no lock. */
+    private static final String UPDATES = "updates";
+
+    private static final String REPLACES = "replaces";
+    private static final String ENTRIES = "entries";
+    private static final String TRANSACTION = "transaction";
+
+    /** Without a timeout, because a transaction has its own. */
+    private final MongoCollection<BsonDocument> inTransaction;
+
+    private final MongoCollection<BsonDocument> collection;
+    private final OpenTransactions transactions;
+    private final String state;
+
+    /** @param collection with majority writes and local reads from the primary */
+    Fences(MongoCollection<BsonDocument> collection, Duration timeout, OpenTransactions transactions, String state) {
+        this.inTransaction = collection;
+        this.collection = collection.withTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        this.transactions = transactions;
+        this.state = state;
+    }
+
+    /** Tries each kind of operation on a spare document. */
+    void check() {
+        String id = newId();
+        call("check", () -> {
+            collection.insertOne(new BsonDocument(ID, new BsonString(id)));
+            collection.findOneAndUpdate(eq(id), inc(UPDATES, 1L));
+            return collection.deleteOne(eq(id));
+        });
+    }
+
+    /** Returns the ids. They may be used only after a later write of the state, because a successor may miss them until then. */
+    List<String> create(long epoch, String holder, int count) {
+        List<String> ids = Stream.generate(this::newId).limit(count).toList();
+        call(
+                "create",
+                () -> collection.insertMany(
+                        ids.stream().map(id -> document(id, epoch, holder)).toList()));
+        return ids;
+    }
+
+    private String newId() {
+        return state + "/" + UUID.randomUUID();
+    }
+
+    private BsonDocument document(String id, long epoch, String holder) {
+        return new BsonDocument(ID, new BsonString(id))
+                .append(STATE, new BsonString(state))
+                .append(EPOCH, new BsonInt64(epoch))
+                .append(HOLDER, new BsonString(holder));
+    }
+
+    /** Names the transaction that uses a fence, so that a successor can abort it. Transactions end with their primary. */
+    void tag(String fence, long epoch, String holder, ClientSession transaction) {
+        String id = fence + "/tag";
+        BsonDocument tag = document(id, epoch, holder).append(TRANSACTION, OpenTransactions.idOf(transaction));
+        call(
+                "tag",
+                () -> collection
+                        .withWriteConcern(WriteConcern.W1)
+                        .replaceOne(eq(id), tag, new ReplaceOptions().upsert(true)));
+    }
+
+    /** Updates a fence in a transaction. Returns false if the transaction sees it sealed, or doesn't see it. */
+    boolean lock(ClientSession transaction, String fence) {
+        return update(transaction, fence, inc(UPDATES, 1L));
+    }
+
+    /** Like {@link #lock}, and stores the entries that follow a version of the state. */
+    boolean write(ClientSession transaction, String fence, StateRecord replaced, byte[] entries) {
+        return update(
+                transaction,
+                fence,
+                combine(inc(UPDATES, 1L), set(REPLACES, hash(replaced)), set(ENTRIES, new String(entries, UTF_8))));
+    }
+
+    private boolean update(ClientSession transaction, String fence, Bson update) {
+        return call("update", () -> inTransaction.updateOne(transaction, unsealed(fence), update))
+                        .getMatchedCount()
+                == 1;
+    }
+
+    boolean isUsable(String fence) {
+        return call("read", () -> collection.find(unsealed(fence)).first()) != null;
+    }
+
+    private static Bson unsealed(String fence) {
+        return and(eq(fence), exists(SEALED, false));
+    }
+
+    /** Waits until the fence's transaction has ended and a majority has the outcome. Returns whether its write committed. */
+    boolean hasCommitted(String fence, StateRecord replaced) {
+        BsonDocument found = call("read", () -> collection.findOneAndUpdate(eq(fence), inc(UPDATES, 1L)));
+        if (found == null) {
+            throw new StateStoreException(
+                    "A fence document in " + location() + " was deleted before the outcome of its transaction was known");
+        }
+        return new BsonString(hash(replaced)).equals(found.get(REPLACES));
+    }
+
+    /**
+     * Aborts and fences the transactions of earlier terms, and deletes the documents that no term needs any more.
+     *
+     * @param previous the state that the next term replaces. If there is none, the epochs may have started again
+     */
+    void seal(@Nullable StateRecord previous, StateRecord next) {
+        Bson earlier = ofState(
+                previous == null
+                        ? nor(and(eq(EPOCH, next.epoch()), eq(HOLDER, next.holder())))
+                        : lt(EPOCH, next.epoch()));
+        transactions.abort(call(
+                "read",
+                () -> collection
+                        .find(and(earlier, exists(TRANSACTION)))
+                        .map(tag -> tag.get(TRANSACTION))
+                        .into(new ArrayList<>())));
+        call(
+                "seal",
+                () -> collection.bulkWrite(List.of(
+                        new DeleteManyModel<>(ofState(lt(EPOCH, previous == null ? 0 : previous.epoch()))),
+                        new UpdateManyModel<>(earlier, combine(set(SEALED, true), inc(UPDATES, 1L))))));
+    }
+
+    /** The entries that a transaction has committed on top of this record; null if there are none. */
+    @Nullable
+    Map<String, String> entriesAfter(StateRecord record) {
+        BsonDocument found = call(
+                "read",
+                () -> collection.find(ofState(eq(REPLACES, hash(record)))).first());
+        if (found == null) {
+            return null;
+        }
+        try {
+            String entries = found.isString(ENTRIES) ? found.getString(ENTRIES).getValue() : "";
+            return Json.readEntries(entries.getBytes(UTF_8));
+        } catch (Json.UnreadableException e) {
+            throw new StateStoreException(
+                    "The last checkpoint of " + state + " in " + location() + " is damaged: " + e.getMessage()
+                            + ". Restore it, or delete its document to repeat the last transaction.",
+                    e);
+        }
+    }
+
+    /** The range lets the server use the index on the ids. The character after the slash is the zero. */
+    private Bson ofState(Bson filter) {
+        return and(gt(ID, state + "/"), lt(ID, state + "0"), eq(STATE, state), filter);
+    }
+
+    /** Covers the entries too, so that a checkpoint never replaces a state that was changed by hand. */
+    private static String hash(StateRecord record) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Json.write(record)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private <T extends @Nullable Object> T call(String action, Supplier<T> call) {
+        try {
+            return call.get();
+        } catch (RuntimeException e) {
+            throw new StateStoreException(
+                    "Can't " + action + " the fence documents of " + state + " in " + location() + ": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    private String location() {
+        return collection.getNamespace().getFullName();
+    }
+}

@@ -1,0 +1,53 @@
+package io.leasehold.spring.transaction;
+
+import io.leasehold.spring.transaction.TransactionConnection.Handle;
+import io.leasehold.state.Transactions;
+import java.util.Map;
+import java.util.Set;
+
+/** A state in a transaction that has a connection to its database. Used by the transaction's thread. */
+final class JdbcEnlistment implements Transactions.Enlistment {
+
+    private final Transactions.TermState state;
+    private final TransactionConnection connection;
+    private final boolean jta;
+    private boolean tagged;
+
+    /** @param jta whether the connection returns to its pool during the completion, so that it has to be restored before */
+    JdbcEnlistment(Transactions.TermState state, TransactionConnection connection, boolean jta) {
+        this.state = state;
+        this.connection = connection;
+        this.jta = jta;
+    }
+
+    @Override
+    public void tag() {
+        try (Handle handle = connection.open()) {
+            state.tag(handle.connection());
+            tagged = true;
+        }
+    }
+
+    @Override
+    public Transactions.Ending join(Map<String, String> entries, Set<String> removals) {
+        try (Handle handle = connection.open()) {
+            Transactions.Ending written = state.join(handle.connection(), entries, removals);
+            // From here on, the end of the write removes the tag.
+            tagged = false;
+            if (jta) {
+                state.restore(handle.connection());
+            }
+            return written;
+        }
+    }
+
+    @Override
+    public void close() {
+        if (tagged) {
+            tagged = false;
+            try (Handle handle = connection.open()) {
+                state.restore(handle.connection());
+            }
+        }
+    }
+}
