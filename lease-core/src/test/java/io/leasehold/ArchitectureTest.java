@@ -95,6 +95,7 @@ class ArchitectureTest {
                         "SessionExecutor", // A JDBC call can block beyond its timeout.
                         "ExtraWorkers", // Commits of different partitions run in parallel.
                         "TransactionLimit", // Ends the transactions that block a new leader.
+                        "MongoCalls", // The driver's timeout doesn't cover a blocked socket write.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
                         "PodProcess"); // Checks in the background that its pod is visible.
     }

@@ -9,6 +9,8 @@ import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.ConditionalLeaseStore;
+import io.leasehold.store.LeaseConfigurationException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.bson.BsonDocument;
@@ -26,7 +28,57 @@ public final class MongoStores {
      * @param collection the collection of the leases and states. Transactions use a second one, with the suffix {@code _fences}
      * @param timeout how long a call may take; at most half the renew interval
      */
-    public record Options(String database, String collection, Duration timeout) {}
+    public record Options(String database, String collection, Duration timeout) {
+        private static final int MAX_DATABASE_BYTES = 63;
+
+        /** MongoDB allows 255 bytes for both names, the dot and the suffix. */
+        private static final int MAX_NAMES_BYTES = 255 - "._fences".length();
+
+        /**
+         * Validates the options.
+         *
+         * @param database a name that MongoDB allows, other than {@code admin}, {@code config} and {@code local}
+         * @param collection a name that MongoDB allows
+         * @param timeout from 1 ms to one day
+         * @throws LeaseConfigurationException if an option breaks its rule
+         */
+        public Options {
+            if (!database.matches("[^/\\\\. \"$\\x00]+") || bytes(database) > MAX_DATABASE_BYTES) {
+                throw invalid(
+                        "database",
+                        database,
+                        "it must have 1 to " + MAX_DATABASE_BYTES + " bytes, without spaces or any of /\\.\"$");
+            }
+            if (database.matches("(?i)admin|config|local")) {
+                throw invalid("database", database, "MongoDB reserves admin, config and local for itself");
+            }
+            if (!collection.matches("(?!system\\.|\\.)[^$\\x00]+")) {
+                throw invalid("collection", collection, "it must not be empty, contain $, or begin with system. or a dot");
+            }
+            if (bytes(database) + bytes(collection) > MAX_NAMES_BYTES) {
+                throw invalid(
+                        "collection",
+                        collection,
+                        "together with the database's name, it must have at most " + MAX_NAMES_BYTES + " bytes");
+            }
+            // The driver takes 0 ms as no timeout.
+            if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+                throw LeaseConfigurationException.ofSetting(
+                        "timeout",
+                        timeout.toString(),
+                        "it must be from 1 ms to one day",
+                        "Use half the renew interval or less.");
+            }
+        }
+
+        private static int bytes(String name) {
+            return name.getBytes(StandardCharsets.UTF_8).length;
+        }
+
+        private static LeaseConfigurationException invalid(String option, String name, String rule) {
+            return LeaseConfigurationException.ofSetting(option, "'" + name + "'", rule, "Choose another name.");
+        }
+    }
 
     private final MongoDocuments documents;
 
@@ -38,7 +90,7 @@ public final class MongoStores {
                 .withReadPreference(ReadPreference.primary());
         MongoCollection<BsonDocument> collection = database.getCollection(options.collection(), BsonDocument.class)
                 .withTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
-        this.documents = new MongoDocuments(collection);
+        this.documents = new MongoDocuments(database, collection, options.timeout());
     }
 
     /**

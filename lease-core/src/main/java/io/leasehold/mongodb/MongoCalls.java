@@ -1,0 +1,132 @@
+package io.leasehold.mongodb;
+
+import com.mongodb.MongoBulkWriteException;
+import com.mongodb.MongoCommandException;
+import com.mongodb.MongoNamespace;
+import com.mongodb.MongoServerException;
+import com.mongodb.MongoSocketException;
+import com.mongodb.MongoTimeoutException;
+import com.mongodb.MongoWriteConcernException;
+import com.mongodb.bulk.WriteConcernError;
+import io.leasehold.internal.BoundedCall;
+import io.leasehold.store.LeaseConfigurationException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the calls to one collection, and translates the driver's exceptions. Thread-safe.
+ *
+ * <p>The server's messages can quote documents. So a translation keeps their codes only, and has no cause.
+ */
+final class MongoCalls {
+    static final int UNAUTHORIZED = 13;
+
+    private static final int AUTHENTICATION_FAILED = 18;
+    private static final int MAX_CAUSES = 8;
+
+    /** A call with an unknown outcome. Its message is safe to log. */
+    static final class Failure extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        Failure(String message) {
+            super(message);
+        }
+    }
+
+    private final MongoNamespace namespace;
+    private final Duration timeout;
+
+    MongoCalls(MongoNamespace namespace, Duration timeout) {
+        this.namespace = namespace;
+        this.timeout = timeout;
+    }
+
+    /** Slightly less than the timeout, because the driver's own exception says what it was waiting for. */
+    long driverTimeoutMillis() {
+        return Math.max(1, timeout.toMillis() * 9 / 10);
+    }
+
+    /**
+     * Runs a call on another thread, because the driver's timeout covers neither a blocked socket write nor a DNS lookup.
+     *
+     * @param action the privilege action that the call needs, such as {@code find}
+     * @throws RuntimeException as {@link #translate} returns it
+     */
+    <T extends @Nullable Object> T run(String action, Callable<T> call) {
+        try {
+            return BoundedCall.run(call, timeout, abandoned -> abandoned.cancel(true));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw translate(action, Objects.requireNonNullElse(e.getCause(), e));
+        } catch (TimeoutException e) {
+            throw new Failure("MongoDB didn't answer within " + timeout.toMillis() + " ms");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new Failure("Interrupted while waiting for MongoDB");
+        }
+    }
+
+    /** Returns a {@link LeaseConfigurationException} for a refused login or permission, and otherwise a {@link Failure}. */
+    RuntimeException translate(String action, Throwable thrown) {
+        if (hasCode(thrown, UNAUTHORIZED)) {
+            return new LeaseConfigurationException(
+                    "The MongoDB user lacks the permission '" + action + "' on " + namespace + ".",
+                    "Give the client credentials with the role readWrite on the database '"
+                            + namespace.getDatabaseName() + "'.");
+        }
+        if (hasCode(thrown, AUTHENTICATION_FAILED)) {
+            return new LeaseConfigurationException(
+                    "MongoDB refused the client's credentials.",
+                    "Correct the user name, the password or the authentication database (authSource).");
+        }
+        return new Failure(causes(thrown).map(MongoCalls::describe).collect(Collectors.joining("; caused by ")));
+    }
+
+    /** Whether the exception or one of its causes is a server error with this code. */
+    static boolean hasCode(Throwable thrown, int code) {
+        return causes(thrown)
+                .anyMatch(cause -> cause instanceof MongoServerException server && server.getCode() == code);
+    }
+
+    private static Stream<Throwable> causes(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    }
+
+    private static String describe(Throwable thrown) {
+        if (thrown instanceof MongoBulkWriteException bulk) {
+            WriteConcernError unconfirmed = bulk.getWriteConcernError();
+            if (unconfirmed != null) {
+                return describe(unconfirmed);
+            }
+            List<Integer> codes =
+                    bulk.getWriteErrors().stream().map(error -> error.getCode()).toList();
+            return "MongoDB refused the write with error " + codes;
+        }
+        if (thrown instanceof MongoWriteConcernException unconfirmed) {
+            return describe(unconfirmed.getWriteConcernError());
+        }
+        if (thrown instanceof MongoServerException server) {
+            return "MongoDB answered with error " + server.getCode()
+                    + (server instanceof MongoCommandException command ? " " + command.getErrorCodeName() : "");
+        }
+        boolean aboutTheConnection = thrown instanceof MongoTimeoutException
+                || thrown instanceof MongoSocketException
+                || thrown instanceof IOException
+                || thrown instanceof IllegalStateException;
+        return thrown.getClass().getSimpleName() + (aboutTheConnection ? ": " + thrown.getMessage() : "");
+    }
+
+    private static String describe(WriteConcernError error) {
+        return "No majority confirmed the write: error " + error.getCode() + " " + error.getCodeName();
+    }
+}

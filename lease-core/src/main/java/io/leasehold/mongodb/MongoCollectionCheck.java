@@ -1,0 +1,104 @@
+package io.leasehold.mongodb;
+
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.in;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import com.mongodb.MongoException;
+import com.mongodb.MongoWriteException;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.Updates;
+import io.leasehold.store.LeaseConfigurationException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.bson.BsonArray;
+import org.bson.BsonBoolean;
+import org.bson.BsonDocument;
+import org.bson.conversions.Bson;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Checks the permissions and the options of a collection, which need not exist. It changes nothing. Thread-safe. */
+final class MongoCollectionCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(MongoCollectionCheck.class);
+    private static final Bson NO_DOCUMENT = in("_id", List.of());
+
+    private final MongoDatabase database;
+    private final MongoCollection<BsonDocument> collection;
+    private final MongoCalls calls;
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    MongoCollectionCheck(MongoDatabase database, MongoCollection<BsonDocument> collection, MongoCalls calls) {
+        this.database = database.withTimeout(calls.driverTimeoutMillis(), MILLISECONDS);
+        this.collection = collection;
+        this.calls = calls;
+    }
+
+    /** @throws LeaseConfigurationException if the collection can't be used */
+    void run() {
+        calls.run("find", () -> collection.find(NO_DOCUMENT).first() == null);
+        BsonDocument description = calls.<@Nullable BsonDocument>run("listCollections", this::describe);
+        if (description != null) {
+            requireOrdinary(description);
+        }
+        calls.run("update", () -> collection.updateOne(NO_DOCUMENT, Updates.unset("none")));
+        calls.run("insert", this::insertInvalidDocument);
+    }
+
+    /** Null if the collection doesn't exist, or if the user may not see its options. */
+    private @Nullable BsonDocument describe() {
+        try {
+            return database.listCollections(BsonDocument.class)
+                    .filter(eq("name", collection.getNamespace().getCollectionName()))
+                    .first();
+        } catch (MongoException e) {
+            if (!MongoCalls.hasCode(e, MongoCalls.UNAUTHORIZED)) {
+                throw e;
+            }
+            if (!warned.getAndSet(true)) {
+                LOG.warn(
+                        "The MongoDB user lacks the permission 'listCollections', so the options of {} are not checked."
+                                + " It must be an ordinary collection, not capped and without a default collation",
+                        collection.getNamespace());
+            }
+            return null;
+        }
+    }
+
+    private void requireOrdinary(BsonDocument description) {
+        String type = description.getString("type").getValue();
+        BsonDocument options = description.getDocument("options", new BsonDocument());
+        if (!type.equals("collection")) {
+            throw refusal("has the type '" + type + "', which has no conditional writes");
+        }
+        if (options.getBoolean("capped", BsonBoolean.FALSE).getValue()) {
+            throw refusal("is capped, so MongoDB would delete leases and states");
+        }
+        // The server omits the simple collation.
+        if (options.containsKey("collation")) {
+            throw refusal("has a default collation, so different names and values could compare as equal");
+        }
+    }
+
+    private LeaseConfigurationException refusal(String reason) {
+        return new LeaseConfigurationException(
+                "The MongoDB collection " + collection.getNamespace() + " " + reason + ".",
+                "Use an ordinary collection, or set lease.mongodb.collection to a name that doesn't exist yet.");
+    }
+
+    /** The server checks the permission first. It then refuses the document, because an id can't be an array. */
+    private boolean insertInvalidDocument() {
+        try {
+            return collection
+                    .insertOne(new BsonDocument("_id", new BsonArray()))
+                    .wasAcknowledged();
+        } catch (MongoWriteException e) {
+            if (e.getCode() == MongoCalls.UNAUTHORIZED) {
+                throw e;
+            }
+            return false;
+        }
+    }
+}
