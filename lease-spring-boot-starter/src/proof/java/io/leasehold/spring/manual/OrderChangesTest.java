@@ -10,10 +10,9 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.changestream.ChangeStreamDocument;
 import io.leasehold.LeaderLease;
+import io.leasehold.mongodb.MongoReplicaSet;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.state.StateStore;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -39,14 +37,14 @@ class OrderChangesTest {
     private static final String STREAM = "orderChanges";
 
     @AutoClose
-    private static MongoServer server;
+    private static MongoReplicaSet server;
 
     @AutoClose
     private static MongoClient mongo;
 
     private final MongoCollection<Document> orders = mongo.getDatabase("shop").getCollection("orders");
     private final ApplicationContextRunner application =
-            StoredOrders.instances().withBean(MongoClient.class, server::connect);
+            StoredOrders.instances().withBean(MongoClient.class, server::newClient);
     private final ApplicationContextRunner instance =
             application.withBean(StoredChanges.class).withBean(STREAM, OrderChanges.class);
 
@@ -57,10 +55,11 @@ class OrderChangesTest {
         }
     }
 
+    /** The oplog keeps about 1 MB, and is truncated every second. */
     @BeforeAll
-    static void start(@TempDir Path directory) throws IOException {
-        server = new MongoServer(directory);
-        mongo = server.connect();
+    static void start() {
+        server = MongoReplicaSet.start(1, "--oplogSize=1", "--syncdelay=1");
+        mongo = server.newClient();
     }
 
     @BeforeEach

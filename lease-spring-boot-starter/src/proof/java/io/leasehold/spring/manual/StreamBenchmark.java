@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 import com.mongodb.client.MongoClient;
 import io.leasehold.LeaderLease;
 import io.leasehold.jdbc.PostgresServer;
+import io.leasehold.mongodb.MongoReplicaSet;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.spring.internal.Waits;
 import io.leasehold.state.LeaderState;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +29,6 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -165,9 +164,9 @@ class StreamBenchmark {
     }
 
     @Test
-    void handOverOfAChangeStream(@TempDir Path directory) throws Exception {
-        try (MongoServer server = new MongoServer(directory);
-                MongoClient mongo = server.connect()) {
+    void handOverOfAChangeStream() {
+        try (MongoReplicaSet server = MongoReplicaSet.start(1);
+                MongoClient mongo = server.newClient()) {
             mongo.getDatabase("shop").createCollection("orders");
             handOver("change stream", new OrderChanges(mongo, change -> {}));
         }
