@@ -1,5 +1,7 @@
 package io.leasehold.mongodb;
 
+import com.mongodb.MongoException;
+import java.util.concurrent.Callable;
 import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Filters.exists;
@@ -29,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.bson.BsonDocument;
 import org.bson.BsonInt64;
@@ -62,13 +63,15 @@ final class Fences {
     private final MongoCollection<BsonDocument> inTransaction;
 
     private final MongoCollection<BsonDocument> collection;
+    private final MongoCalls calls;
     private final OpenTransactions transactions;
     private final String state;
 
     /** @param collection with majority writes and local reads from the primary */
     Fences(MongoCollection<BsonDocument> collection, Duration timeout, OpenTransactions transactions, String state) {
         this.inTransaction = collection;
-        this.collection = collection.withTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        this.calls = new MongoCalls(collection.getNamespace(), timeout);
+ this.collection = collection.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS);
         this.transactions = transactions;
         this.state = state;
     }
@@ -76,18 +79,22 @@ final class Fences {
     /** Tries each kind of operation on a spare document. */
     void check() {
         String id = newId();
-        call("check", () -> {
-            collection.insertOne(new BsonDocument(ID, new BsonString(id)));
-            collection.findOneAndUpdate(eq(id), inc(UPDATES, 1L));
-            return collection.deleteOne(eq(id));
-        });
+        try {
+            calls.run("find", () -> collection.find(eq(id)).into(new ArrayList<>()));
+            calls.run("update", () -> collection.updateOne(eq(id), inc(UPDATES, 1L)));
+            calls.run("remove", () -> collection.deleteOne(eq(id)));
+            calls.run("insert", () -> collection.insertOne(new BsonDocument(ID, new BsonString(id))));
+            calls.run("remove", () -> collection.deleteOne(eq(id)));
+        } catch (MongoCalls.Failure e) {
+            throw failure(e, e);
+        }
     }
 
     /** Returns the ids. They may be used only after a later write of the state, because a successor may miss them until then. */
     List<String> create(long epoch, String holder, int count) {
         List<String> ids = Stream.generate(this::newId).limit(count).toList();
         call(
-                "create",
+                "insert",
                 () -> collection.insertMany(
                         ids.stream().map(id -> document(id, epoch, holder)).toList()));
         return ids;
@@ -108,8 +115,7 @@ final class Fences {
     void tag(String fence, long epoch, String holder, ClientSession transaction) {
         String id = fence + "/tag";
         BsonDocument tag = document(id, epoch, holder).append(TRANSACTION, OpenTransactions.idOf(transaction));
-        call(
-                "tag",
+        call("update",
                 () -> collection
                         .withWriteConcern(WriteConcern.W1)
                         .replaceOne(eq(id), tag, new ReplaceOptions().upsert(true)));
@@ -129,13 +135,17 @@ final class Fences {
     }
 
     private boolean update(ClientSession transaction, String fence, Bson update) {
-        return call("update", () -> inTransaction.updateOne(transaction, unsealed(fence), update))
-                        .getMatchedCount()
-                == 1;
+        try {
+            return inTransaction.updateOne(transaction, unsealed(fence), update).getMatchedCount() == 1;
+        } catch (MongoException e) {
+            // Applications look for this label to repeat a transaction. Other errors may quote the document.
+            boolean repeatable = e.hasErrorLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL);
+            throw failure(calls.translate("update", e), repeatable ? e : null);
+        }
     }
 
     boolean isUsable(String fence) {
-        return call("read", () -> collection.find(unsealed(fence)).first()) != null;
+        return call("find", () -> collection.find(unsealed(fence)).first()) != null;
     }
 
     private static Bson unsealed(String fence) {
@@ -144,7 +154,7 @@ final class Fences {
 
     /** Waits until the fence's transaction has ended and a majority has the outcome. Returns whether its write committed. */
     boolean hasCommitted(String fence, StateRecord replaced) {
-        BsonDocument found = call("read", () -> collection.findOneAndUpdate(eq(fence), inc(UPDATES, 1L)));
+        BsonDocument found = call("update", () -> collection.findOneAndUpdate(eq(fence), inc(UPDATES, 1L)));
         if (found == null) {
             throw new StateStoreException(
                     "A fence document in " + location() + " was deleted before the outcome of its transaction was known");
@@ -163,13 +173,12 @@ final class Fences {
                         ? nor(and(eq(EPOCH, next.epoch()), eq(HOLDER, next.holder())))
                         : lt(EPOCH, next.epoch()));
         transactions.abort(call(
-                "read",
+                "find",
                 () -> collection
                         .find(and(earlier, exists(TRANSACTION)))
                         .map(tag -> tag.get(TRANSACTION))
                         .into(new ArrayList<>())));
-        call(
-                "seal",
+        call("update",
                 () -> collection.bulkWrite(List.of(
                         new DeleteManyModel<>(ofState(lt(EPOCH, previous == null ? 0 : previous.epoch()))),
                         new UpdateManyModel<>(earlier, combine(set(SEALED, true), inc(UPDATES, 1L))))));
@@ -179,7 +188,7 @@ final class Fences {
     @Nullable
     Map<String, String> entriesAfter(StateRecord record) {
         BsonDocument found = call(
-                "read",
+                "find",
                 () -> collection.find(ofState(eq(REPLACES, hash(record)))).first());
         if (found == null) {
             return null;
@@ -209,14 +218,17 @@ final class Fences {
         }
     }
 
-    private <T extends @Nullable Object> T call(String action, Supplier<T> call) {
+    /** @param action the privilege that the call needs */
+    private <T extends @Nullable Object> T call(String action, Callable<T> call) {
         try {
-            return call.get();
+            return calls.run(action, call);
         } catch (RuntimeException e) {
-            throw new StateStoreException(
-                    "Can't " + action + " the fence documents of " + state + " in " + location() + ": " + e.getMessage(),
-                    e);
+            throw failure(e, e);
         }
+    }
+
+    private StateStoreException failure(RuntimeException translated, @Nullable Throwable cause) {
+        return new StateStoreException("Can't use the fence documents of " + state + " in " + location() + ": " + translated.getMessage(), cause);
     }
 
     private String location() {
