@@ -1,0 +1,81 @@
+package io.leasehold.spring.transaction;
+
+import static io.leasehold.spring.transaction.MongoOrders.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.spring.transaction.FreezingProgram.Moment;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A leader's process is stopped inside a MongoDB transaction, and continues after another instance has done the work. */
+class FrozenOnMongoTest {
+
+    /** Jars that the program doesn't need, and that would slow down its start. */
+    private static final Pattern UNUSED = Pattern.compile("spring-boot-(?![0-9]|autoconfigure|transaction|persistence|mongodb|data-mongodb|data-commons)"
+            + "|spring-(amqp|cloud|data-(jpa|redis)|integration|jms|kafka|pulsar|rabbit|web)"
+            + "|hibernate|jakarta.validation|artemis|jooq|kafka|kubernetes|lettuce|netty|reactor|scala|tomcat|vertx");
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @EnumSource
+    void nothingIsLostAndNothingStoredTwice(Moment moment) throws Exception {
+        String[] database = MongoOrders.newDatabase();
+        Path marker = directory.resolve("frozen");
+        Path log = directory.resolve("log");
+        Process frozen = start(database, log, "--moment=" + moment, "--marker=" + marker);
+        try {
+            patiently().until(() -> Files.exists(marker) || !frozen.isAlive());
+            assertThat(frozen.isAlive()).as(Files.readString(log)).isTrue();
+
+            MongoOrders.runner(database)
+                    .withUserConfiguration(MongoOrders.Transactions.class, FreezingProgram.Work.class)
+                    .withPropertyValues("lease.ttl=7s", "lease.renew-interval=2s")
+                    .run(successor -> {
+                        MongoOrders orders = MongoOrders.of(successor);
+                        patiently().until(() -> orders.numbers().contains(FreezingProgram.LAST));
+
+                        new ProcessBuilder("kill", "-CONT", Long.toString(frozen.pid())).start().waitFor();
+                        patiently().until(() -> Files.readString(log).contains(FreezingProgram.THAWED));
+
+                        assertThat(orders.numbers())
+                                .isEqualTo(IntStream.rangeClosed(1, FreezingProgram.LAST).boxed().toList());
+                        assertThat(new OrderApplication(successor).storedState())
+                                .containsEntry("last", Integer.toString(FreezingProgram.LAST));
+                    });
+        } finally {
+            frozen.destroyForcibly().waitFor();
+        }
+    }
+
+    private static Process start(String[] database, Path log, String... options) throws Exception {
+        String classPath = Stream.of(System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")).split(File.pathSeparator))
+                .filter(entry -> !UNUSED.matcher(new File(entry).getName()).lookingAt())
+                .collect(Collectors.joining(File.pathSeparator));
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx160m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                classPath,
+                FreezingProgram.class.getName(),
+                "--lease.name=orders",
+                "--lease.ttl=7s",
+                "--lease.renew-interval=2s"));
+        Stream.of(database).forEach(property -> command.add("--" + property));
+        command.addAll(List.of(options));
+        return new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    }
+}
