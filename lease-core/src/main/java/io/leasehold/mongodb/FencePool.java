@@ -1,5 +1,9 @@
 package io.leasehold.mongodb;
 
+import io.leasehold.state.StateFenceException;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.concurrent.atomic.AtomicInteger;
 import com.mongodb.client.ClientSession;
 import io.leasehold.state.StateStoreException;
 import java.time.Duration;
@@ -13,11 +17,14 @@ import org.jspecify.annotations.Nullable;
 /** Lends the fence documents of one term to its transactions, each to one at a time. Thread-safe. */
 final class FencePool {
 
+    private static final Logger LOG = LoggerFactory.getLogger(FencePool.class);
+
     private final Fences fences;
     private final TermDocument document;
     private final long epoch;
     private final String holder;
     private final int initialSize;
+    private final AtomicInteger discarded = new AtomicInteger();
 
     /** The one that has been unused for the longest time is first. */
     private final BlockingDeque<String> free;
@@ -69,10 +76,28 @@ final class FencePool {
         free.addLast(fence);
     }
 
+    /** Forgets a fence that a lost transaction may still lock. Its tag stays, so a successor can abort that transaction. */
+    void discard() {
+        discarded.incrementAndGet();
+    }
+
+    /** Replaces the discarded fences. After a failure, the next call tries again. */
+    void refill() {
+        int count = discarded.getAndSet(0);
+        try {
+            if (count > 0) {
+                free.addAll(create(count));
+            }
+        } catch (StateStoreException | StateFenceException e) {
+            discarded.addAndGet(count);
+            LOG.debug("Can't create fence documents yet", e);
+        }
+    }
+
     /**
      * Replaces the free fences after one turned out to be sealed or deleted.
      *
-     * @throws io.leasehold.state.StateFenceException if a successor has sealed them
+     * @throws StateFenceException if a successor has sealed them
      */
     void replace() {
         document.verify();

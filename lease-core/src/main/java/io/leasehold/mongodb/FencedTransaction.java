@@ -1,5 +1,8 @@
 package io.leasehold.mongodb;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.function.BooleanSupplier;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import io.leasehold.internal.json.Json;
@@ -14,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 /** The part of one state in one transaction of the application. Used by the transaction's thread. */
 final class FencedTransaction implements StateSession.Enlistment {
 
+    private static final Logger LOG = LoggerFactory.getLogger(FencedTransaction.class);
+
+    private static final int WRITE_CONFLICT = 112;
+
     /** New entries in the fence document. The state's document is locked while there is one. */
     private record Checkpoint(String fence, StateRecord replaced, Map<String, String> entries) {}
 
@@ -27,6 +34,9 @@ final class FencedTransaction implements StateSession.Enlistment {
     private boolean waitsForMajority;
     private @Nullable String fence;
     private @Nullable Checkpoint checkpoint;
+
+    /** Whether the server may still lock the fence for this transaction. The driver doesn't report a failed abort. */
+    private boolean mayBeLocked;
 
     /** Null until the outcome of the checkpoint is known. */
     private @Nullable Boolean outcome;
@@ -67,7 +77,7 @@ final class FencedTransaction implements StateSession.Enlistment {
         }
         String own = fence;
         try {
-            if (change == null ? !fences.lock(transaction, own) : !write(own, limit, change)) {
+            if (change == null ? !update(() -> fences.lock(transaction, own)) : !write(own, limit, change)) {
                 throw new StateStoreException("The transaction can't include the state at " + document.location()
                         + ": its fence document was sealed or deleted, or is newer than the transaction");
             }
@@ -77,7 +87,23 @@ final class FencedTransaction implements StateSession.Enlistment {
             }
             throw e;
         }
-        return change == null ? committed -> committed : this::ended;
+        return change == null ? this::fenceEnded : this::ended;
+    }
+
+    private boolean update(BooleanSupplier statement) {
+        boolean before = mayBeLocked;
+        mayBeLocked = true;
+        try {
+            return statement.getAsBoolean();
+        } catch (StateStoreException e) {
+            mayBeLocked = before || !MongoCalls.hasCode(e, WRITE_CONFLICT);
+            throw e;
+        }
+    }
+
+    private boolean fenceEnded(boolean committed) {
+        mayBeLocked &= !committed;
+        return committed;
     }
 
     private boolean write(String own, Duration limit, UnaryOperator<Map<String, String>> change) {
@@ -87,7 +113,7 @@ final class FencedTransaction implements StateSession.Enlistment {
             Map<String, String> entries = Map.copyOf(change.apply(earlier == null ? replaced.entries() : earlier.entries()));
             byte[] json = Json.writeEntries(entries);
             requireWithinLimit(json.length, replaced);
-            if (!fences.write(transaction, own, replaced, json)) {
+            if (!update(() -> fences.write(transaction, own, replaced, json))) {
                 return false;
             }
             checkpoint = new Checkpoint(own, replaced, entries);
@@ -145,21 +171,33 @@ final class FencedTransaction implements StateSession.Enlistment {
             document.abandon();
             throw e;
         }
-        if (durable) {
-            document.committed(written.entries());
-        } else {
+        mayBeLocked = false;
+        if (!durable) {
             document.rolledBack();
+        } else if (document.committed(written.entries())) {
+            clear(written);
         }
         return durable;
+    }
+
+    private void clear(Checkpoint copied) {
+        try {
+            fences.clear(copied.fence(), copied.replaced());
+        } catch (StateStoreException e) {
+            LOG.debug("A copied checkpoint stays in its fence document", e);
+        }
     }
 
     @Override
     public void close() {
         if (--users == 0) {
             onClose.run();
-            if (fence != null) {
+            if (fence != null && mayBeLocked) {
+                pool.discard();
+            } else if (fence != null) {
                 pool.giveBack(fence);
             }
+            pool.refill();
         }
     }
 }

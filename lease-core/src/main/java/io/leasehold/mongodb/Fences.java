@@ -1,5 +1,7 @@
 package io.leasehold.mongodb;
 
+import static com.mongodb.client.model.Updates.unset;
+import com.mongodb.ReadConcern;
 import com.mongodb.MongoException;
 import java.util.concurrent.Callable;
 import static com.mongodb.client.model.Filters.and;
@@ -184,12 +186,21 @@ final class Fences {
                         new UpdateManyModel<>(earlier, combine(set(SEALED, true), inc(UPDATES, 1L))))));
     }
 
-    /** The entries that a transaction has committed on top of this record; null if there are none. */
+    /** Removes a checkpoint that the state has, so that it doesn't return if the state is restored from a backup. */
+    void clear(String fence, StateRecord replaced) {
+        call("update", () -> collection.withWriteConcern(WriteConcern.W1).updateOne(and(eq(fence), eq(REPLACES, hash(replaced))), combine(unset(REPLACES), unset(ENTRIES))));
+    }
+
+    /**
+     * The entries that a transaction has committed on top of this record; null if there are none.
+     *
+     * @param concern local after {@link #seal}, because the majority view of a new primary can lag
+     */
     @Nullable
-    Map<String, String> entriesAfter(StateRecord record) {
+    Map<String, String> entriesAfter(StateRecord record, ReadConcern concern) {
         BsonDocument found = call(
                 "find",
-                () -> collection.find(ofState(eq(REPLACES, hash(record)))).first());
+                () -> collection.withReadConcern(concern).find(ofState(eq(REPLACES, hash(record)))).first());
         if (found == null) {
             return null;
         }

@@ -1,5 +1,6 @@
 package io.leasehold.mongodb;
 
+import com.mongodb.ReadConcern;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateRecord;
@@ -67,7 +68,7 @@ final class MongoStateStore implements StateStore {
         if (found == null) {
             return Map.of();
         }
-        Map<String, String> newer = fences.entriesAfter(found);
+        Map<String, String> newer = fences.entriesAfter(found, ReadConcern.MAJORITY);
         return newer == null ? found.entries() : Map.copyOf(newer);
     }
 
@@ -118,7 +119,7 @@ final class MongoStateStore implements StateStore {
                 return super.write(expected, next);
             }
             fences.seal(expected, next);
-            Map<String, String> newer = expected == null ? null : fences.entriesAfter(expected);
+            Map<String, String> newer = expected == null ? null : fences.entriesAfter(expected, ReadConcern.LOCAL);
             if (expected == null || newer == null) {
                 return super.write(expected, next);
             }

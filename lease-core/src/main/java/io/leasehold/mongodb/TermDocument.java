@@ -116,13 +116,19 @@ final class TermDocument {
         }
     }
 
-    /** The entries are durable in the fence document, so a copy that fails is left to the next write or the next leader. */
-    void committed(Map<String, String> entries) {
+    /**
+     * The entries are durable in the fence document, so a copy that fails is left to the next write or the next leader.
+     *
+     * @return whether they were copied
+     */
+    boolean committed(Map<String, String> entries) {
         uncopied = entries;
         try {
             copy();
+            return true;
         } catch (RuntimeException e) {
-            LOG.debug("The checkpoint of a transaction is not yet in the state at {}", location, e);
+            LOG.warn("A transaction has committed, but its checkpoint is only in its fence document so far. {}", e.getMessage());
+            return false;
         } finally {
             lock.release();
         }

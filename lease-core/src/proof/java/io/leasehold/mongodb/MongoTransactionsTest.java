@@ -196,16 +196,30 @@ class MongoTransactionsTest {
     }
 
     @Test
-    void aRestoredDatabaseEndsTheTermAndKeepsItsOlderCheckpoint() {
+    void aRestoredStateEndsTheTermAndKeepsItsOlderCheckpoint() {
         leader.begin(state).insert(1).checkpoint("offset", "1").commit();
         String backup = storedState();
         leader.begin(state).insert(2).checkpoint("offset", "2").commit();
 
         leader.collection("leasehold").updateOne(Filters.eq("states/orders"), Updates.set("value", backup));
-        leader.collection("leasehold_fences").drop();
 
         assertThatThrownBy(state::verify).isInstanceOf(StateFenceException.class);
         assertThat(successor.open(2).entries()).isEqualTo(Map.of("offset", "1"));
+    }
+
+    @Test
+    void aTransactionWhoseEndWasLostBlocksNoLaterOne() {
+        for (int order = 0; order < 40; order++) {
+            Transaction lost = leader.begin(state).insert(order).fence();
+            failOnce("abortTransaction");
+            lost.session.getServerSession().markDirty();
+            lost.rollBack();
+        }
+
+        assertThat(leader.begin(state).insert(100).checkpoint("offset", "100").commit()).isTrue();
+        assertThat(leader.beginUntagged(state).insert(101).checkpoint("offset", "101").commit()).isTrue();
+        successor.begin(successor.open(2)).insert(0).fence().commit();
+        assertThat(leader.orders()).containsExactly(0, 100, 101);
     }
 
     @Test

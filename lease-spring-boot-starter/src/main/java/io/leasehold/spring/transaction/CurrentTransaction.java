@@ -64,8 +64,8 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
                 status.flush();
             }
             // Partitions without records share a row. Writes go before fences, because upgrading a shared lock can
-            // deadlock.
-            commits.sort(Comparator.comparing(JoinedCommit::isOnlyFence));
+            // deadlock. So can transactions that lock several states in different orders.
+            commits.sort(Comparator.comparing(JoinedCommit::isOnlyFence).thenComparing(JoinedCommit::stateName));
             commits.forEach(JoinedCommit::write);
             // Each context that shares the manager calls this.
             commits.clear();

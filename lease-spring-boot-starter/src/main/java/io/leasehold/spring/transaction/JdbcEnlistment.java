@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import org.jspecify.annotations.Nullable;
 import io.leasehold.spring.transaction.TransactionConnection.Handle;
 import io.leasehold.state.Transactions;
 import java.util.Map;
@@ -12,6 +13,9 @@ final class JdbcEnlistment implements Transactions.Enlistment {
     private final TransactionConnection connection;
     private final boolean jta;
     private boolean tagged;
+
+    /** The end of a write that {@link #join} could not return, because it failed afterwards. */
+    private Transactions.@Nullable Ending unreported;
 
     /** @param jta whether the connection returns to its pool during the completion, so that it has to be restored before */
     JdbcEnlistment(Transactions.TermState state, TransactionConnection connection, boolean jta) {
@@ -30,19 +34,35 @@ final class JdbcEnlistment implements Transactions.Enlistment {
 
     @Override
     public Transactions.Ending join(Map<String, String> entries, Set<String> removals) {
+        Transactions.Ending written;
         try (Handle handle = connection.open()) {
-            Transactions.Ending written = state.join(handle.connection(), entries, removals);
+            written = state.join(handle.connection(), entries, removals);
+            unreported = written;
             // From here on, the end of the write removes the tag.
             tagged = false;
             if (jta) {
                 state.restore(handle.connection());
             }
-            return written;
+        }
+        unreported = null;
+        return written;
+    }
+
+    void beforeCompletion() {
+        if (jta) {
+            removeTag();
         }
     }
 
     @Override
     public void close() {
+        if (unreported != null) {
+            unreported.ended(false);
+        }
+        removeTag();
+    }
+
+    private void removeTag() {
         if (tagged) {
             tagged = false;
             try (Handle handle = connection.open()) {

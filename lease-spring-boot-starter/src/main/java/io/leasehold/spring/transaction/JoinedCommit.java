@@ -98,7 +98,9 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
                 state.commitAfterTransaction(changes.entries(), changes.removals());
             }
         } finally {
-            closeEnlistment();
+            if (enlistment != null) {
+                enlistment.close();
+            }
         }
     }
 
@@ -110,6 +112,10 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
     /** The state as this transaction sees it. */
     Map<String, String> entries() {
         return changes.appliedTo(state.acknowledged());
+    }
+
+    String stateName() {
+        return state.toString();
     }
 
     boolean isOnlyFence() {
@@ -132,11 +138,6 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         return enlistment;
     }
 
-    private void closeEnlistment() {
-        if (enlistment != null) {
-            enlistment.close();
-        }
-    }
 
     private void bind() {
         TransactionSynchronizationManager.bindResource(state, this);
@@ -184,11 +185,10 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         }
     }
 
-    /** JTA returns the connection to its pool during the completion. Closing a JDBC enlistment twice does no harm. */
-    @Override
+        @Override
     public void beforeCompletion() {
-        if (transaction != null && transaction.isJta()) {
-            closeEnlistment();
+        if (enlistment instanceof JdbcEnlistment jdbc) {
+            jdbc.beforeCompletion();
         }
     }
 

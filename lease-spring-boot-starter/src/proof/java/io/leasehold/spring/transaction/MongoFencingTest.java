@@ -213,6 +213,31 @@ class MongoFencingTest {
     }
 
     @Test
+    void transactionsThatCommitToTwoStatesInOppositeOrdersDoNotDeadlock() {
+        MongoOrders.runner(MongoOrders.newDatabase())
+                .withUserConfiguration(MongoOrders.Transactions.class)
+                .withPropertyValues("lease.leases.outbox.partitions=2")
+                .run(context -> {
+                    Partitions partitions = context.getBean(Partitions.class);
+                    patiently().until(() -> partitions.held().size() == 2);
+                    List<Partition> held = List.copyOf(partitions.held());
+                    TransactionTemplate template = template(new OrderApplication(context));
+
+                    for (int round = 0; round < 20; round++) {
+                        Phaser bothOpen = new Phaser(2);
+                        String value = Integer.toString(round);
+                        inParallel(2, thread -> template.executeWithoutResult(status -> {
+                            held.get(thread).state().commit("thread " + thread, value);
+                            held.get(1 - thread).state().commit("thread " + thread, value);
+                            bothOpen.arriveAndAwaitAdvance();
+                        }));
+                    }
+
+                    assertThat(partitions.checkpoints(0)).isEqualTo(Map.of("thread 0", "19", "thread 1", "19"));
+                });
+    }
+
+    @Test
     void aManagerOnAnotherClientIsReported(CapturedOutput log) {
         try (MongoClient other = MongoReplicaSet.shared().newClient()) {
             lead(
