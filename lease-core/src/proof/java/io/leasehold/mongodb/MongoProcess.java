@@ -115,6 +115,16 @@ final class MongoProcess implements AutoCloseable {
         return process.isAlive() && hello().getBoolean("secondary", false);
     }
 
+    /** Stops the process. Its connections stay open. */
+    void freeze() throws IOException, InterruptedException {
+        int status = new ProcessBuilder("kill", "-STOP", Long.toString(process.pid()))
+                .start()
+                .waitFor();
+        if (status != 0) {
+            throw new IllegalStateException("kill has exited with code " + status);
+        }
+    }
+
     int port() {
         return port;
     }
