@@ -55,7 +55,8 @@ public final class MongoStoreFactory extends ServerStoreFactory {
     private MongoStores stores(LeaseSettings settings) {
         MongoClient application = client.obtain();
         Duration timeout = timeout(settings);
-        MongoStores.Options options = options(database.obtain(), timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout);
+        MongoStores.Options options =
+                options(database.obtain(), timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout);
         return stores.computeIfAbsent(options.timeout(), unused -> MongoStores.of(application, options));
     }
 
