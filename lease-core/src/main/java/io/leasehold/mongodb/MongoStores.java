@@ -53,7 +53,8 @@ public final class MongoStores {
                 throw invalid("database", database, "MongoDB reserves admin, config and local for itself");
             }
             if (!collection.matches("(?!system\\.|\\.)[^$\\x00]+")) {
-                throw invalid("collection", collection, "it must not be empty, contain $, or begin with system. or a dot");
+                throw invalid(
+                        "collection", collection, "it must not be empty, contain $, or begin with system. or a dot");
             }
             if (bytes(database) + bytes(collection) > MAX_NAMES_BYTES) {
                 throw invalid(

@@ -85,8 +85,8 @@ class MongoCheckTest {
     @ParameterizedTest
     @ValueSource(strings = {"find", "insert", "update"})
     void aMissingPermissionIsNamed(String missing) {
-        MongoStores stores =
-                asUserWhoMay(WRITING.stream().filter(action -> !action.equals(missing)).toList());
+        MongoStores stores = asUserWhoMay(
+                WRITING.stream().filter(action -> !action.equals(missing)).toList());
 
         assertThatThrownBy(stores.lease("orders")::check)
                 .isInstanceOf(LeaseConfigurationException.class)
@@ -138,16 +138,15 @@ class MongoCheckTest {
     @Test
     void aConnectionThatBreaksDuringTheLoginIsNoMisconfiguration() {
         database.failCommand("saslContinue", "alwaysOn", Map.of("closeConnection", true));
-        MongoClient client = database.connect(server.uri() + "&retryReads=false&appName=" + database.name, unused -> {});
+        MongoClient client =
+                database.connect(server.uri() + "&retryReads=false&appName=" + database.name, unused -> {});
 
         assertThatThrownBy(database.stores(client, ScratchDatabase.PATIENT).lease("orders")::check)
                 .isInstanceOf(LeaseStoreException.class);
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock = """
+    @CsvSource(delimiter = '|', textBlock = """
             {create: "leasehold", capped: true, size: 4096}               | is capped
             {create: "leasehold", viewOn: "other", pipeline: []}          | the type 'view'
             {create: "leasehold", timeseries: {timeField: "at"}}          | the type 'timeseries'

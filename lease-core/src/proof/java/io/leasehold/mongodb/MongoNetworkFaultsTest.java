@@ -5,6 +5,7 @@ import com.mongodb.client.MongoClients;
 import io.leasehold.NetworkFaultsContract;
 import java.time.Duration;
 import java.util.UUID;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 @Tag("servers")
@@ -19,6 +20,11 @@ class MongoNetworkFaultsTest extends NetworkFaultsContract {
     private static final String DATABASE = MongoReplicaSet.newDatabase();
 
     private final String name = "test-" + UUID.randomUUID();
+
+    @BeforeAll
+    static void speedUpReads() {
+        MongoReplicaSet.shared().flushJournalOften();
+    }
 
     @Override
     protected String name() {

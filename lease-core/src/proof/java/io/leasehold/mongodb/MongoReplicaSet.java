@@ -126,8 +126,9 @@ public final class MongoReplicaSet implements AutoCloseable {
         List<MongoProcess> others = secondaries();
         former.admin(new Document("replSetStepDown", 120).append("secondaryCatchUpPeriodSecs", 100));
         elect(others);
-        await("the former primary to become electable", () -> !former.admin(new Document("replSetFreeze", 0))
-                .isEmpty());
+        await(
+                "the former primary to become electable",
+                () -> !former.admin(new Document("replSetFreeze", 0)).isEmpty());
     }
 
     /** Kills the primary. Returns when another member is the primary, or at once if fewer than two are left. */
@@ -138,6 +139,11 @@ public final class MongoReplicaSet implements AutoCloseable {
         if (members.size() > 1) {
             elect(members);
         }
+    }
+
+    /** With one member, a linearizable read waits for the next periodic flush, which is up to 100 ms away by default. */
+    void flushJournalOften() {
+        admin(new Document("setParameter", 1).append("journalCommitInterval", 5));
     }
 
     List<MongoProcess> secondaries() {

@@ -36,8 +36,10 @@ class MongoRepliesTest {
     @AutoClose
     private final ScratchDatabase database = new ScratchDatabase(MongoReplicaSet.shared());
 
-    private final MongoClient client =
-            database.connect(MongoReplicaSet.shared().uri() + "&appName=" + database.name, settings -> {});
+    /** After a simulated step-down, the driver finds the primary again with its next heartbeat. */
+    private final MongoClient client = database.connect(
+            MongoReplicaSet.shared().uri() + "&heartbeatFrequencyMS=500&appName=" + database.name, settings -> {});
+
     private final MongoDocuments documents = database.documents(client, ScratchDatabase.PATIENT);
     private final MongoStores stores = database.stores(client, ScratchDatabase.PATIENT);
 
@@ -56,7 +58,8 @@ class MongoRepliesTest {
     @CsvSource(
             value = {"insert, new, none", "insert, taken, none", "update, taken, old", "update, taken, other"},
             nullValues = "none")
-    void aWriteConcernErrorIsAnUnknownOutcomeEvenBesideAConflict(String command, String key, @Nullable String expected) {
+    void aWriteConcernErrorIsAnUnknownOutcomeEvenBesideAConflict(
+            String command, String key, @Nullable String expected) {
         documents.write("taken", "old".getBytes(UTF_8), null);
         Map<String, Object> error = Map.of("code", 100, "codeName", "UnsatisfiableWriteConcern", "errmsg", SECRET);
         database.failCommand(command, "alwaysOn", Map.of("writeConcernError", error));
@@ -140,7 +143,8 @@ class MongoRepliesTest {
         leader.close();
         LeaderLease successor = time.start(stores.lease("orders"), stores.state("orders"));
         assertThat(successor.requireEpoch()).isEqualTo(2);
-        assertThat(Map.of("large", large, "offset", "1").equals(stores.state("orders").snapshot()))
+        assertThat(Map.of("large", large, "offset", "1")
+                        .equals(stores.state("orders").snapshot()))
                 .isTrue();
     }
 }

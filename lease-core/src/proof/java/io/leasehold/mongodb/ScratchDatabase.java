@@ -31,6 +31,7 @@ final class ScratchDatabase implements AutoCloseable {
     ScratchDatabase(MongoReplicaSet server) {
         this.server = server;
         this.root = connect(server.uri(), settings -> {});
+        server.flushJournalOften();
     }
 
     MongoClient connect(String uri, Consumer<MongoClientSettings.Builder> customizer) {
