@@ -26,7 +26,6 @@ import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -70,26 +69,12 @@ final class Fences {
     private final String state;
 
     /** @param collection with majority writes and local reads from the primary */
-    Fences(MongoCollection<BsonDocument> collection, Duration timeout, OpenTransactions transactions, String state) {
+    Fences(MongoCollection<BsonDocument> collection, MongoCalls calls, OpenTransactions transactions, String state) {
         this.inTransaction = collection;
-        this.calls = new MongoCalls(collection.getNamespace(), timeout);
+        this.calls = calls;
  this.collection = collection.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS);
         this.transactions = transactions;
         this.state = state;
-    }
-
-    /** Tries each kind of operation on a spare document. */
-    void check() {
-        String id = newId();
-        try {
-            calls.run("find", () -> collection.find(eq(id)).into(new ArrayList<>()));
-            calls.run("update", () -> collection.updateOne(eq(id), inc(UPDATES, 1L)));
-            calls.run("remove", () -> collection.deleteOne(eq(id)));
-            calls.run("insert", () -> collection.insertOne(new BsonDocument(ID, new BsonString(id))));
-            calls.run("remove", () -> collection.deleteOne(eq(id)));
-        } catch (MongoCalls.Failure e) {
-            throw failure(e, e);
-        }
     }
 
     /** Returns the ids. They may be used only after a later write of the state, because a successor may miss them until then. */

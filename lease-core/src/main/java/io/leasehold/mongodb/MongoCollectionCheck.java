@@ -47,6 +47,12 @@ final class MongoCollectionCheck {
         calls.run("insert", this::insertInvalidDocument);
     }
 
+    /** Like {@link #run}, for a collection whose documents are also deleted. */
+    void runWithRemoval() {
+        run();
+        calls.run("remove", () -> collection.deleteOne(NO_DOCUMENT));
+    }
+
     /** Null if the collection doesn't exist, or if the user may not see its options. */
     private @Nullable BsonDocument describe() {
         try {

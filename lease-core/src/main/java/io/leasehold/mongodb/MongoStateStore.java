@@ -1,5 +1,6 @@
 package io.leasehold.mongodb;
 
+import io.leasehold.state.StateStoreException;
 import com.mongodb.ReadConcern;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.state.StateHead;
@@ -24,7 +25,7 @@ final class MongoStateStore implements StateStore {
     private static final int FENCES_OF_PARTITION = 2;
 
     /** What the states of one {@link MongoStores} share. */
-    record Server(VersionedStore documents, OpenTransactions transactions, Function<String, Fences> fences) {}
+    record Server(VersionedStore documents, OpenTransactions transactions, Function<String, Fences> fences, MongoCollectionCheck fencesCheck) {}
 
     private final Server server;
     private final String name;
@@ -47,7 +48,11 @@ final class MongoStateStore implements StateStore {
     @Override
     public void check() {
         document.check();
-        fences.check();
+        try {
+            server.fencesCheck().runWithRemoval();
+        } catch (MongoCalls.Failure e) {
+            throw new StateStoreException("Can't check the fence documents of " + location() + ": " + e.getMessage(), e);
+        }
     }
 
     @Override

@@ -95,7 +95,8 @@ public final class MongoStores {
         this.documents = new MongoDocuments(database, collection, options.timeout());
         OpenTransactions transactions = new OpenTransactions(client, options.timeout());
         MongoCollection<BsonDocument> fences = database.getCollection(options.collection() + "_fences", BsonDocument.class);
-        this.states = new MongoStateStore.Server(documents, transactions, name -> new Fences(fences, options.timeout(), transactions, name));
+        MongoCalls calls = new MongoCalls(fences.getNamespace(), options.timeout());
+        this.states = new MongoStateStore.Server(documents, transactions, name -> new Fences(fences, calls, transactions, name), new MongoCollectionCheck(database, fences.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS), calls));
     }
 
     /**

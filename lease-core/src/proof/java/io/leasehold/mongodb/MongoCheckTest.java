@@ -97,6 +97,13 @@ class MongoCheckTest {
     }
 
     @Test
+    void aStateAlsoNeedsToRemoveItsFenceDocuments() {
+        MongoStores stores = asUserWhoMay(List.of("find", "insert", "update"));
+
+        assertThatThrownBy(stores.state("orders")::check).isInstanceOf(LeaseConfigurationException.class).hasMessageContainingAll("'remove'", ".leasehold_fences");
+    }
+
+    @Test
     void aUserWhoCannotSeeTheOptionsPassesWithOneWarning() throws Exception {
         LeaseStore lease = asUserWhoMay(WRITING).lease("orders");
 

@@ -1,5 +1,6 @@
 package io.leasehold.mongodb;
 
+import org.junit.jupiter.api.Tag;
 import static io.leasehold.mongodb.OrderWriter.setting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A transaction of a replaced leader either commits with its checkpoint before the successor begins, or doesn't commit. */
+@Tag("servers")
 class MongoTakeoverTest {
     private final MongoReplicaSet server = MongoReplicaSet.shared();
     private final String database = MongoReplicaSet.newDatabase();

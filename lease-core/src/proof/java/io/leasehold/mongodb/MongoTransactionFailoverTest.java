@@ -1,5 +1,6 @@
 package io.leasehold.mongodb;
 
+import org.junit.jupiter.api.Tag;
 import static io.leasehold.mongodb.OrderWriter.setting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The work and its checkpoint stay together when the primary changes during a transaction. */
+@Tag("servers")
 class MongoTransactionFailoverTest {
     private final MongoReplicaSet server = MongoReplicaSet.start(3);
     private final String database = MongoReplicaSet.newDatabase();

@@ -1,5 +1,10 @@
 package io.leasehold.mongodb;
 
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.provider.CsvSource;
+import com.mongodb.event.CommandStartedEvent;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Set;
 import static io.leasehold.mongodb.OrderWriter.setting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -30,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One leader's transactions include its state, and don't get in each other's way. */
+@Tag("servers")
 class MongoTransactionsTest {
     private final MongoReplicaSet server = MongoReplicaSet.shared();
     private final String database = MongoReplicaSet.newDatabase();
@@ -73,6 +79,29 @@ class MongoTransactionsTest {
         assertThat(leader.orders()).containsExactly(1);
         assertThat(state.entries()).isEqualTo(Map.of("offset", "1"));
         assertThat(storedState()).contains("\"offset\":\"1\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, '', 2, 0", "true, &w=majority, 4, 1", "true, '', 5, 2"})
+    void aTransactionCostsTheDocumentedWrites(boolean withCheckpoint, String option, int writes, int ofMajority) {
+        List<Boolean> waited = new CopyOnWriteArrayList<>();
+        CommandListener counter = new CommandListener() {
+            @Override
+            public void commandStarted(CommandStartedEvent event) {
+                if (Set.of("update", "findAndModify").contains(event.getCommandName())) {
+                    waited.add(String.valueOf(event.getCommand().get("writeConcern")).contains("majority"));
+                }
+            }
+        };
+        try (OrderWriter counted = new OrderWriter(server.uri() + option, database, counter)) {
+            StateSession own = counted.open(2);
+            waited.clear();
+
+            Transaction transaction = counted.begin(own).insert(1);
+            (withCheckpoint ? transaction.checkpoint("offset", "1") : transaction.fence()).commit();
+
+            assertThat(waited).hasSize(writes).filteredOn(each -> each).hasSize(ofMajority);
+        }
     }
 
     @Test
