@@ -28,6 +28,11 @@ public abstract class StateStoreContract {
         return 1_000_000;
     }
 
+    /** How many short entries a state may have at least; fewer where a store is small. */
+    protected int mostEntries() {
+        return 20_000;
+    }
+
     /** The highest number that the store takes for an epoch. */
     protected long highestEpoch() {
         return Long.MAX_VALUE;
@@ -259,7 +264,8 @@ public abstract class StateStoreContract {
     @Test
     void manyEntriesAreOneState() {
         Map<String, String> entries = new HashMap<>();
-        for (int i = 0; i < 20_000; i++) {
+        int count = mostEntries();
+        for (int i = 0; i < count; i++) {
             entries.put("queue-" + i, String.valueOf(i));
         }
         a.open(1, "a", LEASE).write(entries);

@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.versioned;
+
+import org.jspecify.annotations.NullMarked;
