@@ -95,9 +95,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
                 .filter(this::isSibling)
                 .map(lease -> ((VersionedLeaseStore) lease).key)
                 .toList();
-        Iterator<@Nullable VersionedValue> values = Calls.run(
-                        "read the leases beside", location, () -> store.readAll(keys))
-                .iterator();
+        Iterator<@Nullable VersionedValue> values = readValues(keys).iterator();
         List<LeaseSnapshot> found = new ArrayList<>();
         for (LeaseStore lease : leases) {
             found.add(
@@ -108,6 +106,20 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
                             : lease.read());
         }
         return found;
+    }
+
+    /** A shorter answer would assign values to the wrong leases. */
+    private List<@Nullable VersionedValue> readValues(List<String> keys) throws LeaseStoreException {
+        if (keys.isEmpty()) {
+            return List.of();
+        }
+        List<@Nullable VersionedValue> values =
+                Calls.run("read the leases beside", location, () -> store.readAll(keys));
+        if (values.size() != keys.size()) {
+            throw new LeaseStoreException("Can't read the leases beside " + location + ": readAll returned "
+                    + values.size() + " values for " + keys.size() + " keys");
+        }
+        return values;
     }
 
     private boolean isSibling(LeaseStore lease) {

@@ -23,8 +23,8 @@ public class VersionedStateStore extends ConditionalStateStore {
     private static final long HEADER_BYTES = 1024;
 
     private record Seen(
-            @Nullable StateRecord state, @Nullable String version, int size) {
-        static final Seen NOTHING = new Seen(null, null, 0);
+            @Nullable StateRecord state, @Nullable String version) {
+        static final Seen NOTHING = new Seen(null, null);
     }
 
     private final VersionedStore store;
@@ -63,8 +63,7 @@ public class VersionedStateStore extends ConditionalStateStore {
     }
 
     private Seen remember(@Nullable VersionedValue value) {
-        Seen seen =
-                value == null ? Seen.NOTHING : new Seen(parse(value.bytes()), value.version(), value.bytes().length);
+        Seen seen = value == null ? Seen.NOTHING : new Seen(parse(value.bytes()), value.version());
         last = seen;
         return seen;
     }
@@ -88,21 +87,24 @@ public class VersionedStateStore extends ConditionalStateStore {
             return false;
         }
         byte[] bytes = Json.write(next);
-        if (expected != null && expected.sameTerm(next) && bytes.length > basis.size()) {
-            requireWithinLimit(bytes.length);
+        if (expected != null && expected.sameTerm(next)) {
+            requireWithinLimit(expected, next, bytes.length);
         }
         String version =
                 this.<@Nullable String>call("write the state at", () -> store.write(key, bytes, basis.version()));
         if (version != null) {
-            last = new Seen(next, version, bytes.length);
+            last = new Seen(next, version);
         }
         return version != null;
     }
 
-    /** Each commit is checked against {@link #sizeLimit()}, but concurrent ones share a write. */
-    private void requireWithinLimit(int size) {
+    /**
+     * Each commit is checked against {@link #sizeLimit()}, but concurrent ones share a write. Only the entries count as growth,
+     * so that a longer sequence number doesn't block a full state.
+     */
+    private void requireWithinLimit(StateRecord before, StateRecord next, int size) {
         long limit = store.sizeLimit() - HEADER_BYTES;
-        if (size > limit) {
+        if (size > limit && Json.writeEntries(next.entries()).length > Json.writeEntries(before.entries()).length) {
             throw new StateStoreException("The state at " + location() + " would have " + size
                     + " bytes, and its store holds at most " + limit
                     + ". Nothing was written. Keep only checkpoints in the state, and data elsewhere.");

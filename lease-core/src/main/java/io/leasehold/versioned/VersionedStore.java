@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * A back end that reads bytes with their version, and writes them if the version is unchanged. Implement {@link #read}, {@link
  * #write} and {@link #location}. {@link #lease} and {@link #state} then return the stores, which support partitions.
  *
- * <p>The keys are {@code leases/<name>} and {@code states/<name>}, and the values are JSON in UTF-8.
+ * <p>The keys are {@code leases/<name>} and {@code states/<name>}, and the values are JSON in UTF-8. Keys are case-sensitive,
+ * and may contain any character of a lease's name. The name of a partition's state contains {@code #}.
  *
  * <p>Implementations are thread-safe, and give every call a timeout. Any exception means that the outcome is unknown. Its message
  * is logged, so it must contain neither secrets nor values. A {@link io.leasehold.store.LeaseConfigurationException} during the
@@ -65,7 +66,7 @@ public interface VersionedStore {
     /**
      * Reads several values. Override it if the back end can do that in one request.
      *
-     * @param keys the keys, which may repeat
+     * @param keys at least one key; keys may repeat
      * @return what {@link #read} would return for each, in the same order
      * @throws Exception if a value can't be read
      */

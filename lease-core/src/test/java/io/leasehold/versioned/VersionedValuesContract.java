@@ -140,8 +140,8 @@ abstract class VersionedValuesContract {
 
     @Test
     void similarKeysHaveTheirOwnValuesAndLocations() throws Exception {
-        List<String> keys = List.of(
-                "states/a", "leases/a", "states/A", "states/a.b", "states/a_b", "states/a-b#1", "states/a-b#2");
+        List<String> keys =
+                List.of("states/a", "leases/a", "states/A", "states/a.b", "states/a_b", "states/a-b#1", "states/a-b#2");
         List<String> versions = new ArrayList<>();
         for (String key : keys) {
             versions.add(write(key, key, null));
