@@ -96,6 +96,7 @@ class ArchitectureTest {
                         "ExtraWorkers", // Commits of different partitions run in parallel.
                         "TransactionLimit", // Ends the transactions that block a new leader.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
+                        "S3Requests", // The SDK's timeout doesn't cover the look-up of credentials.
                         "PodProcess"); // Checks in the background that its pod is visible.
     }
 

@@ -1,0 +1,53 @@
+package io.leasehold.s3;
+
+import io.leasehold.versioned.VersionedStore;
+import io.leasehold.versioned.VersionedValue;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Objects as versioned values, with the ETag as the version. No write is sent before the server has passed the probe. */
+final class S3Bucket implements VersionedStore {
+    private final S3Requests requests;
+    private final ConditionProbe probe;
+
+    S3Bucket(S3Requests requests, Duration timeout) {
+        this.requests = requests;
+        this.probe = new ConditionProbe(requests, timeout);
+    }
+
+    @Override
+    public @Nullable VersionedValue read(String key) throws IOException, InterruptedException {
+        return requests.get(key);
+    }
+
+    @Override
+    public @Nullable String write(String key, byte[] bytes, @Nullable String expectedVersion)
+            throws IOException, InterruptedException {
+        probe.requirePassed();
+        return requests.put(key, bytes, expectedVersion);
+    }
+
+    @Override
+    public void check(String key) throws IOException, InterruptedException {
+        probe.requirePassed();
+        probe.requireWritable(key);
+    }
+
+    @Override
+    public Optional<List<String>> list(String prefix) throws IOException, InterruptedException {
+        return Optional.of(requests.list(prefix));
+    }
+
+    @Override
+    public long sizeLimit() {
+        return S3Requests.SIZE_LIMIT;
+    }
+
+    @Override
+    public String location(String key) {
+        return requests.location(key);
+    }
+}

@@ -1,0 +1,75 @@
+package io.leasehold.s3;
+
+import io.leasehold.store.LeaseConfigurationException;
+import java.util.Objects;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/** What the server's error replies mean. */
+final class S3Errors {
+    private static final String PERMISSIONS = "Allow s3:GetObject and s3:PutObject for the objects below the prefix, and"
+            + " s3:ListBucket for the bucket. With SSE-KMS, also allow kms:GenerateDataKey and kms:Decrypt.";
+
+    private S3Errors() {}
+
+    /** The status isn't enough: a missing bucket and a proxy's wrong route are 404 too. */
+    static boolean isMissingKey(S3Exception e) {
+        return e.statusCode() == 404 && code(e).equals("NoSuchKey");
+    }
+
+    /** Whether a conditional write was refused because of its condition. */
+    static boolean isConflict(S3Exception e) {
+        return e.statusCode() == 412
+                || (e.statusCode() == 409 && code(e).equals("ConditionalRequestConflict"))
+                || isMissingKey(e);
+    }
+
+    /** Returns a {@link LeaseConfigurationException} if a person has to act, and otherwise the error itself. */
+    static RuntimeException explain(S3Exception e, String operation, String bucket, String location) {
+        String refused = operation + " for " + location + " failed with " + describe(e) + ".";
+        return switch (code(e)) {
+            case "NoSuchBucket" ->
+                new LeaseConfigurationException(
+                        "The bucket '" + bucket + "' doesn't exist.",
+                        "Create it, or correct its name (lease.s3.bucket). Leasehold creates no buckets.",
+                        e);
+            case "AccessDenied", "AllAccessDisabled" ->
+                new LeaseConfigurationException("A permission is missing: " + refused, PERMISSIONS, e);
+            case "InvalidAccessKeyId", "SignatureDoesNotMatch" ->
+                new LeaseConfigurationException(
+                        "The server rejects the credentials: " + refused,
+                        "Correct the access key and the secret key of the S3 client.",
+                        e);
+            case "PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException" ->
+                new LeaseConfigurationException(
+                        "The client's region isn't that of the bucket: " + refused,
+                        "Set the region of the S3 client (lease.s3.region) to " + region(e) + ".",
+                        e);
+            case "NotImplemented" ->
+                new LeaseConfigurationException(
+                        "The server lacks a feature: " + refused,
+                        "Use a server that supports If-Match and If-None-Match on PutObject. If it only lacks the SDK's"
+                                + " checksums, set AWS_REQUEST_CHECKSUM_CALCULATION=when_required.",
+                        e);
+            default -> e;
+        };
+    }
+
+    private static String code(S3Exception e) {
+        AwsErrorDetails details = e.awsErrorDetails();
+        return details == null ? "" : Objects.requireNonNullElse(details.errorCode(), "");
+    }
+
+    private static String describe(S3Exception e) {
+        AwsErrorDetails details = e.awsErrorDetails();
+        String message = details == null ? null : details.errorMessage();
+        return e.statusCode() + " " + code(e) + (message == null ? "" : " (" + message + ")");
+    }
+
+    private static String region(S3Exception e) {
+        return e.awsErrorDetails()
+                .sdkHttpResponse()
+                .firstMatchingHeader("x-amz-bucket-region")
+                .orElse("the bucket's region");
+    }
+}
