@@ -34,6 +34,7 @@ final class Benchmarks {
                 new PartitionMoves(servers, table).measure();
             }
             PartitionCosts.measure(parts, servers, table);
+            ConditionalWrites.measure(parts, servers, table);
         }
         table.print();
         System.exit(0);
