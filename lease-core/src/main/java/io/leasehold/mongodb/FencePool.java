@@ -1,18 +1,18 @@
 package io.leasehold.mongodb;
 
-import io.leasehold.state.StateFenceException;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.concurrent.atomic.AtomicInteger;
 import com.mongodb.client.ClientSession;
+import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Lends the fence documents of one term to its transactions, each to one at a time. Thread-safe. */
 final class FencePool {

@@ -1,8 +1,5 @@
 package io.leasehold.mongodb;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.function.BooleanSupplier;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import io.leasehold.internal.json.Json;
@@ -11,8 +8,11 @@ import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The part of one state in one transaction of the application. Used by the transaction's thread. */
 final class FencedTransaction implements StateSession.Enlistment {
@@ -29,7 +29,7 @@ final class FencedTransaction implements StateSession.Enlistment {
     private final FencePool pool;
     private final Fences fences;
     private final Runnable onClose;
-    
+
     private int users;
     private boolean waitsForMajority;
     private @Nullable String fence;
@@ -110,7 +110,8 @@ final class FencedTransaction implements StateSession.Enlistment {
         Checkpoint earlier = checkpoint;
         StateRecord replaced = earlier == null ? document.lock(limit) : earlier.replaced();
         try {
-            Map<String, String> entries = Map.copyOf(change.apply(earlier == null ? replaced.entries() : earlier.entries()));
+            Map<String, String> entries =
+                    Map.copyOf(change.apply(earlier == null ? replaced.entries() : earlier.entries()));
             byte[] json = Json.writeEntries(entries);
             requireWithinLimit(json.length, replaced);
             if (!update(() -> fences.write(transaction, own, replaced, json))) {

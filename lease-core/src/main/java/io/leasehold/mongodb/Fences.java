@@ -1,9 +1,5 @@
 package io.leasehold.mongodb;
 
-import static com.mongodb.client.model.Updates.unset;
-import com.mongodb.ReadConcern;
-import com.mongodb.MongoException;
-import java.util.concurrent.Callable;
 import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Filters.exists;
@@ -13,8 +9,11 @@ import static com.mongodb.client.model.Filters.nor;
 import static com.mongodb.client.model.Updates.combine;
 import static com.mongodb.client.model.Updates.inc;
 import static com.mongodb.client.model.Updates.set;
+import static com.mongodb.client.model.Updates.unset;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.mongodb.MongoException;
+import com.mongodb.ReadConcern;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoCollection;
@@ -31,6 +30,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.bson.BsonDocument;
@@ -72,7 +72,7 @@ final class Fences {
     Fences(MongoCollection<BsonDocument> collection, MongoCalls calls, OpenTransactions transactions, String state) {
         this.inTransaction = collection;
         this.calls = calls;
- this.collection = collection.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS);
+        this.collection = collection.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS);
         this.transactions = transactions;
         this.state = state;
     }
@@ -102,7 +102,8 @@ final class Fences {
     void tag(String fence, long epoch, String holder, ClientSession transaction) {
         String id = fence + "/tag";
         BsonDocument tag = document(id, epoch, holder).append(TRANSACTION, OpenTransactions.idOf(transaction));
-        call("update",
+        call(
+                "update",
                 () -> collection
                         .withWriteConcern(WriteConcern.W1)
                         .replaceOne(eq(id), tag, new ReplaceOptions().upsert(true)));
@@ -143,8 +144,8 @@ final class Fences {
     boolean hasCommitted(String fence, StateRecord replaced) {
         BsonDocument found = call("update", () -> collection.findOneAndUpdate(eq(fence), inc(UPDATES, 1L)));
         if (found == null) {
-            throw new StateStoreException(
-                    "A fence document in " + location() + " was deleted before the outcome of its transaction was known");
+            throw new StateStoreException("A fence document in " + location()
+                    + " was deleted before the outcome of its transaction was known");
         }
         return new BsonString(hash(replaced)).equals(found.get(REPLACES));
     }
@@ -165,7 +166,8 @@ final class Fences {
                         .find(and(earlier, exists(TRANSACTION)))
                         .map(tag -> tag.get(TRANSACTION))
                         .into(new ArrayList<>())));
-        call("update",
+        call(
+                "update",
                 () -> collection.bulkWrite(List.of(
                         new DeleteManyModel<>(ofState(lt(EPOCH, previous == null ? 0 : previous.epoch()))),
                         new UpdateManyModel<>(earlier, combine(set(SEALED, true), inc(UPDATES, 1L))))));
@@ -173,7 +175,13 @@ final class Fences {
 
     /** Removes a checkpoint that the state has, so that it doesn't return if the state is restored from a backup. */
     void clear(String fence, StateRecord replaced) {
-        call("update", () -> collection.withWriteConcern(WriteConcern.W1).updateOne(and(eq(fence), eq(REPLACES, hash(replaced))), combine(unset(REPLACES), unset(ENTRIES))));
+        call(
+                "update",
+                () -> collection
+                        .withWriteConcern(WriteConcern.W1)
+                        .updateOne(
+                                and(eq(fence), eq(REPLACES, hash(replaced))),
+                                combine(unset(REPLACES), unset(ENTRIES))));
     }
 
     /**
@@ -185,7 +193,10 @@ final class Fences {
     Map<String, String> entriesAfter(StateRecord record, ReadConcern concern) {
         BsonDocument found = call(
                 "find",
-                () -> collection.withReadConcern(concern).find(ofState(eq(REPLACES, hash(record)))).first());
+                () -> collection
+                        .withReadConcern(concern)
+                        .find(ofState(eq(REPLACES, hash(record))))
+                        .first());
         if (found == null) {
             return null;
         }
@@ -224,7 +235,9 @@ final class Fences {
     }
 
     private StateStoreException failure(RuntimeException translated, @Nullable Throwable cause) {
-        return new StateStoreException("Can't use the fence documents of " + state + " in " + location() + ": " + translated.getMessage(), cause);
+        return new StateStoreException(
+                "Can't use the fence documents of " + state + " in " + location() + ": " + translated.getMessage(),
+                cause);
     }
 
     private String location() {

@@ -1,12 +1,12 @@
 package io.leasehold.mongodb;
 
-import io.leasehold.state.StateStoreException;
 import com.mongodb.ReadConcern;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
+import io.leasehold.state.StateStoreException;
 import io.leasehold.versioned.VersionedStateStore;
 import io.leasehold.versioned.VersionedStore;
 import java.util.List;
@@ -25,7 +25,11 @@ final class MongoStateStore implements StateStore {
     private static final int FENCES_OF_PARTITION = 2;
 
     /** What the states of one {@link MongoStores} share. */
-    record Server(VersionedStore documents, OpenTransactions transactions, Function<String, Fences> fences, MongoCollectionCheck fencesCheck) {}
+    record Server(
+            VersionedStore documents,
+            OpenTransactions transactions,
+            Function<String, Fences> fences,
+            MongoCollectionCheck fencesCheck) {}
 
     private final Server server;
     private final String name;
@@ -51,7 +55,8 @@ final class MongoStateStore implements StateStore {
         try {
             server.fencesCheck().runWithRemoval();
         } catch (MongoCalls.Failure e) {
-            throw new StateStoreException("Can't check the fence documents of " + location() + ": " + e.getMessage(), e);
+            throw new StateStoreException(
+                    "Can't check the fence documents of " + location() + ": " + e.getMessage(), e);
         }
     }
 
@@ -64,7 +69,8 @@ final class MongoStateStore implements StateStore {
     public StateSession open(long epoch, String holder, String leaseId) {
         List<String> created = fences.create(epoch, holder, initialFences);
         TermDocument term = new TermDocument(document.open(epoch, holder, leaseId), leaseId, holder, location());
-        return new MongoSession(term, new FencePool(fences, term, epoch, holder, created), fences, server.transactions());
+        return new MongoSession(
+                term, new FencePool(fences, term, epoch, holder, created), fences, server.transactions());
     }
 
     @Override

@@ -94,9 +94,15 @@ public final class MongoStores {
                 .withTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
         this.documents = new MongoDocuments(database, collection, options.timeout());
         OpenTransactions transactions = new OpenTransactions(client, options.timeout());
-        MongoCollection<BsonDocument> fences = database.getCollection(options.collection() + "_fences", BsonDocument.class);
+        MongoCollection<BsonDocument> fences =
+                database.getCollection(options.collection() + "_fences", BsonDocument.class);
         MongoCalls calls = new MongoCalls(fences.getNamespace(), options.timeout());
-        this.states = new MongoStateStore.Server(documents, transactions, name -> new Fences(fences, calls, transactions, name), new MongoCollectionCheck(database, fences.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS), calls));
+        this.states = new MongoStateStore.Server(
+                documents,
+                transactions,
+                name -> new Fences(fences, calls, transactions, name),
+                new MongoCollectionCheck(
+                        database, fences.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS), calls));
     }
 
     /**

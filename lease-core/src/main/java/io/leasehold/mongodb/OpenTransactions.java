@@ -2,11 +2,11 @@ package io.leasehold.mongodb;
 
 import com.mongodb.MongoClientSettings;
 import com.mongodb.MongoException;
+import com.mongodb.ReadConcern;
+import com.mongodb.ReadPreference;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoDatabase;
-import com.mongodb.ReadConcern;
-import com.mongodb.ReadPreference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -127,7 +127,9 @@ final class TermDocument {
             copy();
             return true;
         } catch (RuntimeException e) {
-            LOG.warn("A transaction has committed, but its checkpoint is only in its fence document so far. {}", e.getMessage());
+            LOG.warn(
+                    "A transaction has committed, but its checkpoint is only in its fence document so far. {}",
+                    e.getMessage());
             return false;
         } finally {
             lock.release();

@@ -1,9 +1,8 @@
 package io.leasehold.partition;
 
-import java.util.function.BiFunction;
-import io.leasehold.internal.state.ForwardingEnlistment;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
+import io.leasehold.internal.state.ForwardingEnlistment;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
@@ -12,6 +11,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -140,10 +140,16 @@ final class PartitionState extends TransactionalState {
     @Override
     public Transactions.@Nullable Enlistment enlist(Object session) {
         Transactions.Enlistment own = stored.enlist(session);
-        return own == null ? null : new ForwardingEnlistment(own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
+        return own == null
+                ? null
+                : new ForwardingEnlistment(
+                        own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
     }
 
-    private Transactions.Ending joinWith(BiFunction<Map<String, String>, Set<String>, Transactions.Ending> join, Map<String, String> entries, Set<String> removals) {
+    private Transactions.Ending joinWith(
+            BiFunction<Map<String, String>, Set<String>, Transactions.Ending> join,
+            Map<String, String> entries,
+            Set<String> removals) {
         enter();
         Transactions.Ending ending;
         try {

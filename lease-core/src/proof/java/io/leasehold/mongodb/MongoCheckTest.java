@@ -100,7 +100,9 @@ class MongoCheckTest {
     void aStateAlsoNeedsToRemoveItsFenceDocuments() {
         MongoStores stores = asUserWhoMay(List.of("find", "insert", "update"));
 
-        assertThatThrownBy(stores.state("orders")::check).isInstanceOf(LeaseConfigurationException.class).hasMessageContainingAll("'remove'", ".leasehold_fences");
+        assertThatThrownBy(stores.state("orders")::check)
+                .isInstanceOf(LeaseConfigurationException.class)
+                .hasMessageContainingAll("'remove'", ".leasehold_fences");
     }
 
     @Test

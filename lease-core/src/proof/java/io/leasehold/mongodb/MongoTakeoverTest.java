@@ -1,6 +1,5 @@
 package io.leasehold.mongodb;
 
-import org.junit.jupiter.api.Tag;
 import static io.leasehold.mongodb.OrderWriter.setting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,24 +7,20 @@ import static org.awaitility.Awaitility.await;
 
 import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
-import com.mongodb.client.model.Filters;
-import com.mongodb.client.model.Updates;
 import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandSucceededEvent;
 import io.leasehold.mongodb.OrderWriter.Transaction;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
-import io.leasehold.state.StateStoreException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -74,7 +69,9 @@ class MongoTakeoverTest {
         assertThat(successor.open(2).entries()).isEqualTo(Map.of("offset", "1"));
 
         assertThatThrownBy(withCheckpoint ? () -> frozen.checkpoint("offset", "2") : frozen::fence)
-                .isInstanceOfSatisfying(StateFenceException.class, e -> assertThat(e.foundEpoch()).isEqualTo(2));
+                .isInstanceOfSatisfying(
+                        StateFenceException.class,
+                        e -> assertThat(e.foundEpoch()).isEqualTo(2));
         frozen.rollBack();
         assertThat(leader.orders()).containsExactly(1);
     }
@@ -102,7 +99,9 @@ class MongoTakeoverTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLeaderFrozenJustBeforeTheCommitIsAborted(boolean fromTheBeginning) {
-        Transaction frozen = (fromTheBeginning ? leader.begin(state) : leader.beginUntagged(state)).insert(2).checkpoint("offset", "2");
+        Transaction frozen = (fromTheBeginning ? leader.begin(state) : leader.beginUntagged(state))
+                .insert(2)
+                .checkpoint("offset", "2");
 
         try (OrderWriter impatient = new OrderWriter(server.uri(), database, Duration.ofSeconds(20))) {
             assertThat(impatient.open(2).entries()).isEqualTo(Map.of("offset", "1"));
@@ -128,7 +127,8 @@ class MongoTakeoverTest {
     }
 
     private boolean theSuccessorWaits() {
-        Document waiting = new Document("currentOp", 1).append("appName", database).append("writeConflicts", Map.of("$gt", 0));
+        Document waiting =
+                new Document("currentOp", 1).append("appName", database).append("writeConflicts", Map.of("$gt", 0));
         return !server.admin(waiting).getList("inprog", Document.class).isEmpty();
     }
 
@@ -162,7 +162,9 @@ class MongoTakeoverTest {
             racing.store.partition(0).orElseThrow().open(2, "b", "lease");
         }
 
-        assertThat(late).hasSize(2).allSatisfy(each -> assertThatThrownBy(each::fence).isInstanceOf(StateFenceException.class));
+        assertThat(late)
+                .hasSize(2)
+                .allSatisfy(each -> assertThatThrownBy(each::fence).isInstanceOf(StateFenceException.class));
     }
 
     @Test
@@ -180,13 +182,19 @@ class MongoTakeoverTest {
     @Test
     void theRoleReadWriteIsEnoughToAbort() {
         try (MongoReplicaSet secured = MongoReplicaSet.startWithAuthentication()) {
-            secured.admin(new Document("createUser", "app").append("pwd", "dummy").append("roles", List.of(Map.of("role", "readWrite", "db", database))));
+            secured.admin(new Document("createUser", "app")
+                    .append("pwd", "dummy")
+                    .append("roles", List.of(Map.of("role", "readWrite", "db", database))));
             try (OrderWriter first = new OrderWriter(secured.uri("app", "dummy"), database);
-                    OrderWriter second = new OrderWriter(secured.uri("app", "dummy"), database, Duration.ofSeconds(20))) {
+                    OrderWriter second =
+                            new OrderWriter(secured.uri("app", "dummy"), database, Duration.ofSeconds(20))) {
                 first.store.check();
                 first.begin(first.open(1)).insert(1).checkpoint("offset", "1");
 
-                second.begin(second.open(2)).insert(1).checkpoint("offset", "by the second").commit();
+                second.begin(second.open(2))
+                        .insert(1)
+                        .checkpoint("offset", "by the second")
+                        .commit();
 
                 assertThat(first.store.snapshot()).isEqualTo(Map.of("offset", "by the second"));
             }

@@ -1,34 +1,16 @@
 package io.leasehold.mongodb;
 
-import org.junit.jupiter.api.Tag;
-import static io.leasehold.mongodb.OrderWriter.setting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.mongodb.MongoException;
-import com.mongodb.client.ClientSession;
-import com.mongodb.client.model.Filters;
-import com.mongodb.client.model.Updates;
-import com.mongodb.event.CommandListener;
-import com.mongodb.event.CommandSucceededEvent;
 import io.leasehold.mongodb.OrderWriter.Transaction;
-import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
-import io.leasehold.state.StateStoreException;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The work and its checkpoint stay together when the primary changes during a transaction. */
 @Tag("servers")
@@ -54,7 +36,8 @@ class MongoTransactionFailoverTest {
             assertThat(interrupted.end(false)).isFalse();
             assertThat(state.entries()).isEqualTo(Map.of("offset", "1"));
 
-            Transaction repeated = leader.begin(state).insert(2).checkpoint("offset", "2").send();
+            Transaction repeated =
+                    leader.begin(state).insert(2).checkpoint("offset", "2").send();
             server.stepDown();
 
             assertThat(repeated.end(true)).isTrue();
@@ -69,11 +52,11 @@ class MongoTransactionFailoverTest {
             StateSession state = leader.open(1);
             leader.begin(state).insert(1).checkpoint("offset", "1").commit();
             stopReplication("alwaysOn");
-            Transaction lost = leader.begin(state).insert(2).checkpoint("offset", "2").send();
+            Transaction lost =
+                    leader.begin(state).insert(2).checkpoint("offset", "2").send();
 
             server.killPrimary();
             stopReplication("off");
-
 
             assertThatThrownBy(() -> lost.end(true)).hasMessageContaining("rolled back a committed transaction");
             assertThat(leader.orders()).containsExactly(1);
@@ -82,6 +65,8 @@ class MongoTransactionFailoverTest {
     }
 
     private void stopReplication(String mode) {
-        server.secondaries().forEach(member -> member.admin(new Document("configureFailPoint", "stopReplProducer").append("mode", mode)));
+        server.secondaries()
+                .forEach(member ->
+                        member.admin(new Document("configureFailPoint", "stopReplProducer").append("mode", mode)));
     }
 }

@@ -1,37 +1,31 @@
 package io.leasehold.mongodb;
 
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.provider.CsvSource;
-import com.mongodb.event.CommandStartedEvent;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.Set;
 import static io.leasehold.mongodb.OrderWriter.setting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
-import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Updates;
 import com.mongodb.event.CommandListener;
-import com.mongodb.event.CommandSucceededEvent;
+import com.mongodb.event.CommandStartedEvent;
 import io.leasehold.mongodb.OrderWriter.Transaction;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One leader's transactions include its state, and don't get in each other's way. */
@@ -65,7 +59,10 @@ class MongoTransactionsTest {
     }
 
     private String storedState() {
-        return Objects.requireNonNull(leader.collection("leasehold").find(Filters.eq("states/orders")).first()).getString("value");
+        return Objects.requireNonNull(leader.collection("leasehold")
+                        .find(Filters.eq("states/orders"))
+                        .first())
+                .getString("value");
     }
 
     @Test
@@ -89,7 +86,8 @@ class MongoTransactionsTest {
             @Override
             public void commandStarted(CommandStartedEvent event) {
                 if (Set.of("update", "findAndModify").contains(event.getCommandName())) {
-                    waited.add(String.valueOf(event.getCommand().get("writeConcern")).contains("majority"));
+                    waited.add(String.valueOf(event.getCommand().get("writeConcern"))
+                            .contains("majority"));
                 }
             }
         };
@@ -108,7 +106,8 @@ class MongoTransactionsTest {
     void aRollbackKeepsNeither() {
         leader.begin(state).insert(1).checkpoint("offset", "1").commit();
 
-        assertThat(leader.begin(state).insert(2).checkpoint("offset", "2").rollBack()).isFalse();
+        assertThat(leader.begin(state).insert(2).checkpoint("offset", "2").rollBack())
+                .isFalse();
 
         state.write(setting("other", "x"));
         assertThat(leader.orders()).containsExactly(1);
@@ -125,7 +124,8 @@ class MongoTransactionsTest {
         for (int i = 0; i < open.size(); i++) {
             Transaction each = open.get(i).tag();
             state.write(setting("plain", "" + i));
-            assertThat((i % 2 == 0 ? each.checkpoint("key " + i, "x") : each.fence()).commit()).isTrue();
+            assertThat((i % 2 == 0 ? each.checkpoint("key " + i, "x") : each.fence()).commit())
+                    .isTrue();
         }
 
         assertThat(leader.orders()).hasSameSizeAs(open);
@@ -171,14 +171,20 @@ class MongoTransactionsTest {
 
     @Test
     void aCommitWhoseReplyWasLostIsFound() {
-        assertThat(leader.begin(state).insert(1).checkpoint("offset", "1").send().end(false)).isTrue();
+        assertThat(leader.begin(state)
+                        .insert(1)
+                        .checkpoint("offset", "1")
+                        .send()
+                        .end(false))
+                .isTrue();
 
         assertThat(state.entries()).isEqualTo(Map.of("offset", "1"));
     }
 
     @Test
     void afterAnUnknownOutcomeNoWriteHidesTheCheckpoint() {
-        Transaction transaction = leader.begin(state).insert(1).checkpoint("offset", "1").send();
+        Transaction transaction =
+                leader.begin(state).insert(1).checkpoint("offset", "1").send();
         failOnce("findAndModify");
 
         assertThatThrownBy(() -> transaction.end(false)).isInstanceOf(StateStoreException.class);
@@ -189,7 +195,8 @@ class MongoTransactionsTest {
 
     @Test
     void aCheckpointThatCouldNotBeCopiedIsCopiedBeforeTheNextWrite() {
-        Transaction transaction = leader.begin(state).insert(1).checkpoint("offset", "1").send();
+        Transaction transaction =
+                leader.begin(state).insert(1).checkpoint("offset", "1").send();
         failOnce("update");
 
         assertThat(transaction.end(true)).isTrue();
@@ -220,7 +227,8 @@ class MongoTransactionsTest {
         leader.begin(state).insert(2).checkpoint("offset", "2").commit();
 
         assertThatThrownBy(state::verify).isInstanceOf(StateFenceException.class);
-        assertThatThrownBy(() -> leader.begin(state).insert(3).checkpoint("offset", "3")).isInstanceOf(StateFenceException.class);
+        assertThatThrownBy(() -> leader.begin(state).insert(3).checkpoint("offset", "3"))
+                .isInstanceOf(StateFenceException.class);
         assertThat(successor.open(2).entries()).isEqualTo(Map.of("offset", "99"));
     }
 
@@ -245,8 +253,13 @@ class MongoTransactionsTest {
             lost.rollBack();
         }
 
-        assertThat(leader.begin(state).insert(100).checkpoint("offset", "100").commit()).isTrue();
-        assertThat(leader.beginUntagged(state).insert(101).checkpoint("offset", "101").commit()).isTrue();
+        assertThat(leader.begin(state).insert(100).checkpoint("offset", "100").commit())
+                .isTrue();
+        assertThat(leader.beginUntagged(state)
+                        .insert(101)
+                        .checkpoint("offset", "101")
+                        .commit())
+                .isTrue();
         successor.begin(successor.open(2)).insert(0).fence().commit();
         assertThat(leader.orders()).containsExactly(0, 100, 101);
     }
@@ -259,7 +272,8 @@ class MongoTransactionsTest {
         assertThatThrownBy(() -> first.checkpoint("offset", "1")).isExactlyInstanceOf(StateStoreException.class);
         first.rollBack();
 
-        assertThat(leader.begin(state).insert(1).checkpoint("offset", "1").commit()).isTrue();
+        assertThat(leader.begin(state).insert(1).checkpoint("offset", "1").commit())
+                .isTrue();
     }
 
     @Test
@@ -267,7 +281,8 @@ class MongoTransactionsTest {
         leader.begin(state).insert(1).checkpoint("offset", "1").commit();
         Transaction transaction = leader.begin(state).insert(2);
 
-        assertThatThrownBy(() -> transaction.checkpoint("large", "x".repeat(5_000_000))).hasMessageContaining("holds at most");
+        assertThatThrownBy(() -> transaction.checkpoint("large", "x".repeat(5_000_000)))
+                .hasMessageContaining("holds at most");
         transaction.rollBack();
 
         leader.begin(state).insert(2).checkpoint("offset", "2").commit();
@@ -277,9 +292,13 @@ class MongoTransactionsTest {
     @Test
     void onlyTheLastTwoTermsKeepTheirDocuments() {
         for (int epoch = 2; epoch <= 5; epoch++) {
-            leader.begin(leader.open(epoch)).insert(epoch).checkpoint("offset", "" + epoch).commit();
+            leader.begin(leader.open(epoch))
+                    .insert(epoch)
+                    .checkpoint("offset", "" + epoch)
+                    .commit();
         }
 
-        assertThat(leader.collection("leasehold_fences").distinct("epoch", Long.class)).containsExactlyInAnyOrder(4L, 5L);
+        assertThat(leader.collection("leasehold_fences").distinct("epoch", Long.class))
+                .containsExactlyInAnyOrder(4L, 5L);
     }
 }

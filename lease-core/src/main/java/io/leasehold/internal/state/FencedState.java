@@ -1,7 +1,5 @@
 package io.leasehold.internal.state;
 
-import java.util.function.BiFunction;
-import java.time.Duration;
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.telemetry.Telemetry;
@@ -12,11 +10,13 @@ import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.StateVersion;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
@@ -105,10 +105,16 @@ public final class FencedState extends TransactionalState {
     @Override
     public Transactions.@Nullable Enlistment enlist(Object transaction) {
         StateSession.Enlistment own = session.enlist(transaction);
-        return own == null ? null : new ForwardingEnlistment(own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
+        return own == null
+                ? null
+                : new ForwardingEnlistment(
+                        own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
     }
 
-    private Transactions.Ending joinWith(BiFunction<Duration, @Nullable UnaryOperator<Map<String, String>>, StateSession.Joined> join, Map<String, String> entries, Set<String> removals) {
+    private Transactions.Ending joinWith(
+            BiFunction<Duration, @Nullable UnaryOperator<Map<String, String>>, StateSession.Joined> join,
+            Map<String, String> entries,
+            Set<String> removals) {
         requireUsable("commit");
         StateChange change = new StateChange(entries, removals);
         sizeLimit.check(change);

@@ -1,7 +1,7 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.state.Transactions;
 import io.leasehold.spring.internal.FencingStatus;
+import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.util.Optional;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.leasehold.spring.transaction;
 
-import java.util.Objects;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.state.StateStore;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -33,13 +33,15 @@ final class FencingCheck {
     FencingCheck(Fencing fencing, Stream<StateStore> stores) {
         Set<Object> databases = new HashSet<>();
         this.fencing = fencing;
-        this.stores = stores.filter(store -> databases.add(Objects.requireNonNullElse(store.transactionalDataSource(), store.getClass())))
+        this.stores = stores.filter(store ->
+                        databases.add(Objects.requireNonNullElse(store.transactionalDataSource(), store.getClass())))
                 .toList();
     }
 
     /** @param managers those that exist; empty if all are lazy */
     void run(List<Object> managers) {
-        if (stores.stream().noneMatch(StateStore::isTransactional) && managers.stream().noneMatch(MongoSessions::isManager)) {
+        if (stores.stream().noneMatch(StateStore::isTransactional)
+                && managers.stream().noneMatch(MongoSessions::isManager)) {
             fencing.record(NotFenced.NO_DATABASE);
         }
         for (Object manager : managers) {
@@ -53,7 +55,10 @@ final class FencingCheck {
 
     private void check(Object manager, StateStore store) {
         if (MongoSessions.isManager(manager)) {
-            fencing.record(MongoSessions.reaches(manager, store) ? synchronization((AbstractPlatformTransactionManager) manager) : NotFenced.OTHER_CLIENT);
+            fencing.record(
+                    MongoSessions.reaches(manager, store)
+                            ? synchronization((AbstractPlatformTransactionManager) manager)
+                            : NotFenced.OTHER_CLIENT);
             return;
         }
         DataSource database = store.transactionalDataSource();
@@ -75,7 +80,9 @@ final class FencingCheck {
     }
 
     private static @Nullable NotFenced synchronization(AbstractPlatformTransactionManager manager) {
-        return manager.getTransactionSynchronization() == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER ? NotFenced.NOT_SYNCHRONIZED : null;
+        return manager.getTransactionSynchronization() == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER
+                ? NotFenced.NOT_SYNCHRONIZED
+                : null;
     }
 
     /** Runs an empty transaction. If the database doesn't answer, the application starts all the same. */

@@ -1,10 +1,10 @@
 package io.leasehold.spring.transaction;
 
-import org.jspecify.annotations.Nullable;
 import io.leasehold.spring.transaction.TransactionConnection.Handle;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A state in a transaction that has a connection to its database. Used by the transaction's thread. */
 final class JdbcEnlistment implements Transactions.Enlistment {

@@ -138,7 +138,6 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         return enlistment;
     }
 
-
     private void bind() {
         TransactionSynchronizationManager.bindResource(state, this);
     }
@@ -185,7 +184,7 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
         }
     }
 
-        @Override
+    @Override
     public void beforeCompletion() {
         if (enlistment instanceof JdbcEnlistment jdbc) {
             jdbc.beforeCompletion();

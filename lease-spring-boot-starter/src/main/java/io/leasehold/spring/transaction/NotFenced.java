@@ -2,8 +2,10 @@ package io.leasehold.spring.transaction;
 
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
-    NO_DATABASE("the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb), and declare the transaction manager as a bean"),
-    OTHER_CLIENT("the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb, and use the primary MongoClient bean for both"),
+    NO_DATABASE(
+            "the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb), and declare the transaction manager as a bean"),
+    OTHER_CLIENT(
+            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb, and use the primary MongoClient bean for both"),
     OTHER_DATABASE(
             "the transaction's connection can't update the state table. Put the state into the transaction's database"
                     + " (lease.jdbc.data-source), name its schema in lease.jdbc.state-table, and grant select and update on it"),

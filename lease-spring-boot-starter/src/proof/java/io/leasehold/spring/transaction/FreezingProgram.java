@@ -40,11 +40,14 @@ class FreezingProgram {
 
     /** The arguments are properties of Spring. */
     public static void main(String[] arguments) {
-        new SpringApplicationBuilder(FreezingProgram.class).web(WebApplicationType.NONE).run(arguments);
+        new SpringApplicationBuilder(FreezingProgram.class)
+                .web(WebApplicationType.NONE)
+                .run(arguments);
     }
 
     @Bean
-    Freezer transactionManager(MongoDatabaseFactory factory, @Value("${moment}") Moment moment, @Value("${marker}") Path marker) {
+    Freezer transactionManager(
+            MongoDatabaseFactory factory, @Value("${moment}") Moment moment, @Value("${marker}") Path marker) {
         return new Freezer(factory, moment, marker);
     }
 
@@ -115,7 +118,13 @@ class FreezingProgram {
             if (armed && now == moment) {
                 try {
                     Files.createFile(marker);
-                    new ProcessBuilder("kill", "-STOP", Long.toString(ProcessHandle.current().pid())).start().onExit().join();
+                    new ProcessBuilder(
+                                    "kill",
+                                    "-STOP",
+                                    Long.toString(ProcessHandle.current().pid()))
+                            .start()
+                            .onExit()
+                            .join();
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }

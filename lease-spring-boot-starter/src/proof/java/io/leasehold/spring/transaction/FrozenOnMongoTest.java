@@ -21,9 +21,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FrozenOnMongoTest {
 
     /** Jars that the program doesn't need, and that would slow down its start. */
-    private static final Pattern UNUSED = Pattern.compile("spring-boot-(?![0-9]|autoconfigure|transaction|persistence|mongodb|data-mongodb|data-commons)"
-            + "|spring-(amqp|cloud|data-(jpa|redis)|integration|jms|kafka|pulsar|rabbit|web)"
-            + "|hibernate|jakarta.validation|artemis|jooq|kafka|kubernetes|lettuce|netty|reactor|scala|tomcat|vertx");
+    private static final Pattern UNUSED = Pattern.compile(
+            "spring-boot-(?![0-9]|autoconfigure|transaction|persistence|mongodb|data-mongodb|data-commons)"
+                    + "|spring-(amqp|cloud|data-(jpa|redis)|integration|jms|kafka|pulsar|rabbit|web)"
+                    + "|hibernate|jakarta.validation|artemis|jooq|kafka|kubernetes|lettuce|netty|reactor|scala|tomcat|vertx");
 
     @TempDir
     Path directory;
@@ -46,11 +47,15 @@ class FrozenOnMongoTest {
                         MongoOrders orders = MongoOrders.of(successor);
                         patiently().until(() -> orders.numbers().contains(FreezingProgram.LAST));
 
-                        new ProcessBuilder("kill", "-CONT", Long.toString(frozen.pid())).start().waitFor();
+                        new ProcessBuilder("kill", "-CONT", Long.toString(frozen.pid()))
+                                .start()
+                                .waitFor();
                         patiently().until(() -> Files.readString(log).contains(FreezingProgram.THAWED));
 
                         assertThat(orders.numbers())
-                                .isEqualTo(IntStream.rangeClosed(1, FreezingProgram.LAST).boxed().toList());
+                                .isEqualTo(IntStream.rangeClosed(1, FreezingProgram.LAST)
+                                        .boxed()
+                                        .toList());
                         assertThat(new OrderApplication(successor).storedState())
                                 .containsEntry("last", Integer.toString(FreezingProgram.LAST));
                     });
@@ -60,7 +65,9 @@ class FrozenOnMongoTest {
     }
 
     private static Process start(String[] database, Path log, String... options) throws Exception {
-        String classPath = Stream.of(System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")).split(File.pathSeparator))
+        String classPath = Stream.of(
+                        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
+                                .split(File.pathSeparator))
                 .filter(entry -> !UNUSED.matcher(new File(entry).getName()).lookingAt())
                 .collect(Collectors.joining(File.pathSeparator));
         List<String> command = new ArrayList<>(List.of(
@@ -76,6 +83,9 @@ class FrozenOnMongoTest {
                 "--lease.renew-interval=2s"));
         Stream.of(database).forEach(property -> command.add("--" + property));
         command.addAll(List.of(options));
-        return new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        return new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
     }
 }

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.mongodb.client.MongoClient;
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.mongodb.MongoReplicaSet;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
@@ -45,7 +45,8 @@ class MongoFencingTest {
 
     private final ApplicationContextRunner withoutManager =
             MongoOrders.runner(MongoOrders.newDatabase()).withBean(OrderApplication.Job.class);
-    private final ApplicationContextRunner runner = withoutManager.withUserConfiguration(MongoOrders.Transactions.class);
+    private final ApplicationContextRunner runner =
+            withoutManager.withUserConfiguration(MongoOrders.Transactions.class);
 
     private static void lead(ApplicationContextRunner runner, ThrowingConsumer<OrderApplication> test) {
         runner.run(context -> {
@@ -200,14 +201,16 @@ class MongoFencingTest {
                     patiently().until(() -> partitions.held().size() == 3);
                     List<Partition> held = List.copyOf(partitions.held());
 
-                    template(new OrderApplication(context)).executeWithoutResult(status -> held.forEach(partition -> {
-                        MongoOrders.of(context).insert(partition.number());
-                        partition.state().commit("last", "p" + partition.number());
-                    }));
+                    template(new OrderApplication(context))
+                            .executeWithoutResult(status -> held.forEach(partition -> {
+                                MongoOrders.of(context).insert(partition.number());
+                                partition.state().commit("last", "p" + partition.number());
+                            }));
 
                     assertThat(MongoOrders.of(context).numbers()).containsExactly(0, 1, 2);
-                    assertThat(held).allSatisfy(partition -> assertThat(partitions.checkpoints(partition.number()))
-                            .isEqualTo(Map.of("last", "p" + partition.number())));
+                    assertThat(held)
+                            .allSatisfy(partition -> assertThat(partitions.checkpoints(partition.number()))
+                                    .isEqualTo(Map.of("last", "p" + partition.number())));
                     assertThat(context.getBean(Fencing.class).describe()).contains("fenced");
                 });
     }
@@ -226,11 +229,13 @@ class MongoFencingTest {
                     for (int round = 0; round < 20; round++) {
                         Phaser bothOpen = new Phaser(2);
                         String value = Integer.toString(round);
-                        inParallel(2, thread -> template.executeWithoutResult(status -> {
-                            held.get(thread).state().commit("thread " + thread, value);
-                            held.get(1 - thread).state().commit("thread " + thread, value);
-                            bothOpen.arriveAndAwaitAdvance();
-                        }));
+                        inParallel(
+                                2,
+                                thread -> template.executeWithoutResult(status -> {
+                                    held.get(thread).state().commit("thread " + thread, value);
+                                    held.get(1 - thread).state().commit("thread " + thread, value);
+                                    bothOpen.arriveAndAwaitAdvance();
+                                }));
                     }
 
                     assertThat(partitions.checkpoints(0)).isEqualTo(Map.of("thread 0", "19", "thread 1", "19"));
@@ -250,7 +255,9 @@ class MongoFencingTest {
 
     @Test
     void aStateInFilesIsReported(@TempDir Path directory, CapturedOutput log) {
-        lead(runner.withPropertyValues("lease.state.path=" + directory.resolve("state")), leader -> assertNotFenced(leader, log));
+        lead(
+                runner.withPropertyValues("lease.state.path=" + directory.resolve("state")),
+                leader -> assertNotFenced(leader, log));
     }
 
     private static void assertNotFenced(OrderApplication leader, CapturedOutput log) {
@@ -260,6 +267,7 @@ class MongoFencingTest {
 
         assertThat(leader.storedState()).isEqualTo(Map.of("last", "1"));
         assertThat(log).containsOnlyOnce(WARNING);
-        assertThatThrownBy(() -> leader.inTransaction(leader.state()::fence)).hasMessageContaining("another MongoClient");
+        assertThatThrownBy(() -> leader.inTransaction(leader.state()::fence))
+                .hasMessageContaining("another MongoClient");
     }
 }
