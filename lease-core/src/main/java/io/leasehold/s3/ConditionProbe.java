@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -14,16 +15,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds out whether a server enforces the conditions of writes. A verdict is final, and a probe without one runs again. Thread-safe.
  *
- * <p>All instances share one spare object and never delete it, so they need no permission to delete. No step depends on which
- * instance wrote that object last.
+ * <p>All instances share a fixed set of spare objects and never delete them, so they need no permission to delete. No step depends
+ * on which instance wrote such an object last.
  */
 final class ConditionProbe {
-    private static final String SPARE = "probe";
+    /** Some servers delay concurrent writes of one object by seconds, so instances that start together spread out. */
+    static final int SPARES = 16;
+
     private static final String WRONG_ETAG = "\"" + "0".repeat(32) + "\"";
     private static final int REPLACE_ATTEMPTS = 3;
 
     private final S3Requests requests;
     private final Duration timeout;
+    private final String spare = "probes/" + ThreadLocalRandom.current().nextInt(SPARES);
     private final Lock running = new ReentrantLock();
     private volatile boolean passed;
     private volatile @Nullable String defect;
@@ -68,17 +72,17 @@ final class ConditionProbe {
     }
 
     private @Nullable String findDefect() throws IOException, InterruptedException {
-        String missing = SPARE + "-" + UUID.randomUUID();
+        String missing = "probes/missing-" + UUID.randomUUID();
         // A read comes first, because some servers create a missing bucket on a write. It also needs s3:ListBucket.
         if (requests.get(missing) != null) {
             return "it returned an object that nobody wrote";
         }
-        boolean created = accepts(SPARE, null);
-        if (created && accepts(SPARE, null)) {
+        boolean created = accepts(spare, null);
+        if (created && accepts(spare, null)) {
             return "it replaced an object in spite of If-None-Match";
         }
         String etag = spareEtag();
-        if (accepts(SPARE, WRONG_ETAG)) {
+        if (accepts(spare, WRONG_ETAG)) {
             return "it replaced an object although If-Match named another ETag";
         }
         if (accepts(missing, etag)) {
@@ -91,20 +95,20 @@ final class ConditionProbe {
     /** A server that refuses every write would pass the other steps. This is no verdict, because a 409 can cause it too. */
     private void requireReplaceable(String etag) throws IOException, InterruptedException {
         for (int attempt = 0; attempt < REPLACE_ATTEMPTS; attempt++) {
-            if (accepts(SPARE, etag) || !spareEtag().equals(etag)) {
+            if (accepts(spare, etag) || !spareEtag().equals(etag)) {
                 return;
             }
         }
-        throw new IOException("the server refuses to replace " + requests.location(SPARE)
+        throw new IOException("the server refuses to replace " + requests.location(spare)
                 + " although If-Match names its ETag. If this persists, the server can't hold a lease");
     }
 
     private String spareEtag() throws IOException, InterruptedException {
-        VersionedValue spare = requests.get(SPARE);
-        if (spare == null) {
-            throw new IOException("the probe's object " + requests.location(SPARE) + " is missing after its write");
+        VersionedValue value = requests.get(spare);
+        if (value == null) {
+            throw new IOException("the probe's object " + requests.location(spare) + " is missing after its write");
         }
-        return spare.version();
+        return value.version();
     }
 
     /** The contents are unique, so that each stored write changes the ETag. */

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Tag;
 /** The store contracts on a real SeaweedFS. */
 @Tag("servers")
 class S3ContractsTest {
-    private static final int ROUNDS = 20;
+    /** SeaweedFS delays each loser of a race by about a second. */
+    private static final int ROUNDS = 4;
 
     private final String name = "test-" + UUID.randomUUID();
     private final SeaweedServer server = SeaweedServer.shared();

@@ -97,11 +97,13 @@ public final class SeaweedServer {
 
     private void start(Path program, Path directory) throws IOException {
         Path log = directory.resolve("log");
-        Process process = new ProcessBuilder(command(program, directory))
+        ProcessBuilder builder = new ProcessBuilder(command(program, directory))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+                .redirectOutput(log.toFile());
+        // By default, the first write waits 15 s for seven volumes.
+        builder.environment().put("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1");
+        Process process = builder.start();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process, directory)));
         await().atMost(Duration.ofMinutes(2))
                 .failFast(() -> {
@@ -121,7 +123,7 @@ public final class SeaweedServer {
                 "-ip=127.0.0.1",
                 "-ip.bind=127.0.0.1",
                 "-master.telemetry=false",
-                "-master.volumeSizeLimitMB=256",
+                "-master.volumeSizeLimitMB=1024",
                 "-volume.max=40",
                 "-volume.minFreeSpace=0",
                 "-filer.localSocket=" + directory.resolve("filer.sock"),

@@ -120,7 +120,15 @@ class ArchitectureTest {
             onlyKnows("pulsar", "org.springframework.pulsar..", "org.apache.pulsar..");
 
     @ArchTest
-    static final ArchRule onlyItsPackageKnowsSqs = onlyKnows("sqs", "io.awspring..", "software.amazon..");
+    static final ArchRule onlyItsPackageKnowsSqs = onlyKnows("sqs", "io.awspring..", "software.amazon.awssdk.services.sqs..");
+
+    @ArchTest
+    static final ArchRule onlyItsStoresKnowS3 = onlyKnows(
+            "autoconfigure\\.(LeaseS3|internal\\.s3\\.)", "software.amazon.awssdk.services.s3..", "io.leasehold.s3..");
+
+    @ArchTest
+    static final ArchRule onlySqsAndS3KnowTheAwsSdk =
+            onlyKnows("sqs|autoconfigure\\.(LeaseS3|internal\\.s3\\.)", "software.amazon..");
 
     @ArchTest
     static final ArchRule onlyItsPackageKnowsSpringIntegration =

@@ -1,0 +1,123 @@
+package io.leasehold.s3;
+
+import static io.leasehold.store.LeaseRecords.claim;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.s3.FakeS3.Defect;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.WriteOutcome;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.EnumSource.Mode;
+
+/** A server that gets conditional writes wrong is never sent a lease or a state. */
+class ConditionProbeTest {
+    @AutoClose
+    private final FakeS3 server = new FakeS3();
+
+    private final S3Stores stores = server.stores();
+    private final LeaseStore lease = stores.lease("orders");
+
+    private WriteOutcome claimLease() throws LeaseStoreException {
+        return lease.replace(lease.read(), claim("a", 1));
+    }
+
+    private void assertWritesFail(String reason) {
+        assertThatThrownBy(this::claimLease)
+                .isInstanceOf(LeaseStoreException.class)
+                .hasMessageContaining(reason);
+        assertThatThrownBy(() -> stores.state("orders").open(1, "a", "lease-1"))
+                .isInstanceOf(StateStoreException.class)
+                .hasMessageContaining(reason);
+        assertThat(server.takeRequests()).noneMatch(request -> request.matches("PUT (leases|states)/.*"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            mode = Mode.EXCLUDE,
+            names = {"REFUSES_EVERY_IF_MATCH", "SENDS_NO_ETAG"})
+    void aServerThatIgnoresAConditionFailsTheCheckAndGetsNoWrite(Defect defect) {
+        server.have(defect);
+        assertThatThrownBy(lease::check)
+                .isInstanceOf(LeaseConfigurationException.class)
+                .hasMessageContainingAll("s3://leases/", "ignores the conditions", "Two instances could lead");
+        assertWritesFail("ignores the conditions");
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            mode = Mode.EXCLUDE,
+            names = {"REFUSES_EVERY_IF_MATCH", "SENDS_NO_ETAG"})
+    void aServerThatWasDownAtStartupIsProbedBeforeTheFirstWrite(Defect defect) {
+        for (int spare = 0; spare < ConditionProbe.SPARES; spare++) {
+            server.put("probes/" + spare, "left by another instance");
+        }
+        server.refuse("", 503, "ServiceUnavailable");
+        assertThatThrownBy(lease::check).isInstanceOf(LeaseStoreException.class);
+        server.heal();
+        server.have(defect);
+        assertWritesFail("ignores the conditions");
+    }
+
+    @Test
+    void aFailedProbeIsFinal() {
+        server.have(Defect.IGNORES_A_WRONG_ETAG);
+        assertWritesFail("ignores the conditions");
+        server.heal();
+        assertWritesFail("ignores the conditions");
+    }
+
+    @Test
+    void aProbeWithoutAVerdictAllowsNoWriteAndRunsAgain() throws Exception {
+        server.refuse("PUT probe", 500, "InternalError");
+        assertWritesFail("500");
+        server.heal();
+        assertThat(claimLease()).isEqualTo(WriteOutcome.CONFIRMED);
+    }
+
+    @Test
+    void aServerThatRefusesTheRightETagDoesNotPass() {
+        server.have(Defect.REFUSES_EVERY_IF_MATCH);
+        assertWritesFail("although If-Match names its ETag");
+    }
+
+    @Test
+    void aServerWithoutETagsDoesNotPass() {
+        server.have(Defect.SENDS_NO_ETAG);
+        assertWritesFail("no ETag");
+    }
+
+    @Test
+    void aServerThatStopsEnforcingConditionsIsRefusedByTheNextCheck() throws Exception {
+        lease.check();
+        server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
+        assertThatThrownBy(stores.lease("other")::check).isInstanceOf(LeaseConfigurationException.class);
+        server.takeRequests();
+        assertWritesFail("ignores the conditions");
+    }
+
+    @Test
+    void theProbeRunsOnceForAllLeasesAndStates() throws Exception {
+        lease.check();
+        assertThat(server.takeRequests())
+                .filteredOn(request -> request.contains("probe"))
+                .hasSize(7);
+        stores.lease("other").check();
+        stores.state("orders").open(1, "a", "lease-1");
+        assertThat(claimLease()).isEqualTo(WriteOutcome.CONFIRMED);
+        assertThat(server.takeRequests()).noneMatch(request -> request.contains("probe"));
+    }
+
+    @Test
+    void checksLeaveOnlySpareObjects() throws Exception {
+        lease.check();
+        server.stores().state("orders").check();
+        assertThat(server.keys()).isNotEmpty().allMatch(key -> key.matches("probes/\\d+"));
+    }
+}

@@ -1,0 +1,233 @@
+package io.leasehold.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+
+/** One bucket in memory, on the loopback address. Its ETags aren't hashes, as with SSE-KMS. It misbehaves on request. */
+public final class FakeS3 implements AutoCloseable {
+    public static final String BUCKET = "leases";
+    static final int PAGE = 2;
+
+    /** A way to get conditional writes wrong. */
+    public enum Defect {
+        IGNORES_IF_NONE_MATCH,
+        IGNORES_A_WRONG_ETAG,
+        CREATES_IN_SPITE_OF_IF_MATCH,
+        REFUSES_EVERY_IF_MATCH,
+        SENDS_NO_ETAG
+    }
+
+    private record Stored(String text, String etag) {}
+
+    private record Reply(int status, String body, @Nullable String etag) {
+        static Reply error(int status, String code) {
+            return new Reply(status, "<Error><Code>" + code + "</Code><Message>Refused</Message></Error>", null);
+        }
+    }
+
+    private record Fault(Predicate<String> applies, Reply reply, boolean afterStoring) {}
+
+    private final HttpServer server;
+    private final Map<String, Stored> objects = new TreeMap<>();
+    private final Set<Defect> defects = EnumSet.noneOf(Defect.class);
+    private final List<String> requests = new ArrayList<>();
+    private final List<S3Client> clients = new ArrayList<>();
+    private @Nullable Fault fault;
+
+    public FakeS3() {
+        try {
+            server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        server.createContext("/", this::handle);
+        server.start();
+    }
+
+    public String endpoint() {
+        return "http://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    /** A client with dummy credentials and the SDK's default retries. */
+    public S3ClientBuilder clientBuilder() {
+        return S3Client.builder()
+                .endpointOverride(URI.create(endpoint()))
+                .region(Region.US_EAST_1)
+                .forcePathStyle(true)
+                .credentialsProvider(StaticCredentialsProvider.create(AwsBasicCredentials.create("dummy", "dummy")));
+    }
+
+    /** Stores without a prefix. Their client is closed with this server. */
+    S3Stores stores() {
+        return stores(clientBuilder(), Duration.ofMinutes(1));
+    }
+
+    synchronized S3Stores stores(S3ClientBuilder builder, Duration timeout) {
+        S3Client client = builder.build();
+        clients.add(client);
+        return S3Stores.of(client, new S3Stores.Options(BUCKET, "", timeout));
+    }
+
+    public synchronized void have(Defect defect) {
+        defects.add(defect);
+    }
+
+    /** Answers the requests that begin with a text, such as {@code PUT leases/}, with an error. */
+    public synchronized void refuse(String start, int status, String code) {
+        fault = new Fault(request -> request.startsWith(start), Reply.error(status, code), false);
+    }
+
+    /** Executes the next write, but answers it with an error. */
+    synchronized void storeNextWriteAndAnswer(int status, String code) {
+        fault = new Fault(request -> request.startsWith("PUT "), Reply.error(status, code), true);
+    }
+
+    public synchronized void heal() {
+        fault = null;
+        defects.clear();
+    }
+
+    /** The requests since the last call, such as {@code GET leases/orders}. */
+    public synchronized List<String> takeRequests() {
+        List<String> taken = List.copyOf(requests);
+        requests.clear();
+        return taken;
+    }
+
+    public synchronized List<String> keys() {
+        return List.copyOf(objects.keySet());
+    }
+
+    synchronized void put(String key, String text) {
+        objects.put(key, new Stored(text, "\"" + UUID.randomUUID() + "\""));
+    }
+
+    private void handle(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            Reply reply = answer(exchange, body);
+            if (reply.etag() != null) {
+                exchange.getResponseHeaders().set("ETag", reply.etag());
+            }
+            byte[] bytes = reply.body().getBytes(UTF_8);
+            // Avoids the 40 ms that a reused connection waits for a delayed acknowledgement.
+            exchange.getResponseHeaders().set("Connection", "close");
+            exchange.sendResponseHeaders(reply.status(), bytes.length == 0 ? -1 : bytes.length);
+            exchange.getResponseBody().write(bytes);
+        }
+    }
+
+    private synchronized Reply answer(HttpExchange exchange, String body) {
+        String key = exchange.getRequestURI().getPath().replaceFirst("/" + BUCKET + "/?", "");
+        String method = key.isEmpty() ? "LIST" : exchange.getRequestMethod();
+        String request = method + " " + key;
+        requests.add(request);
+        Fault due = fault != null && fault.applies().test(request) ? fault : null;
+        if (due != null && !due.afterStoring()) {
+            return due.reply();
+        }
+        Reply reply = switch (method) {
+            case "LIST" -> list(exchange.getRequestURI());
+            case "GET" -> read(key);
+            case "PUT" -> write(key, exchange.getRequestHeaders(), body);
+            default -> Reply.error(405, "MethodNotAllowed");
+        };
+        if (due != null) {
+            fault = null;
+            return due.reply();
+        }
+        return defects.contains(Defect.SENDS_NO_ETAG) ? new Reply(reply.status(), reply.body(), null) : reply;
+    }
+
+    private Reply read(String key) {
+        Stored stored = objects.get(key);
+        return stored == null ? Reply.error(404, "NoSuchKey") : new Reply(200, stored.text(), stored.etag());
+    }
+
+    private Reply write(String key, Headers headers, String body) {
+        Stored stored = objects.get(key);
+        String ifMatch = headers.getFirst("If-Match");
+        if (ifMatch != null && stored == null && !defects.contains(Defect.CREATES_IN_SPITE_OF_IF_MATCH)) {
+            return Reply.error(404, "NoSuchKey");
+        }
+        if (stored != null && refuses(stored, ifMatch, headers.containsKey("If-None-Match"))) {
+            return Reply.error(412, "PreconditionFailed");
+        }
+        put(key, headers.containsKey("x-amz-decoded-content-length") ? unchunked(body) : body);
+        return new Reply(200, "", read(key).etag());
+    }
+
+    private boolean refuses(Stored stored, @Nullable String ifMatch, boolean ifNoneMatch) {
+        if (ifMatch == null) {
+            return ifNoneMatch && !defects.contains(Defect.IGNORES_IF_NONE_MATCH);
+        }
+        return defects.contains(Defect.REFUSES_EVERY_IF_MATCH)
+                || (!ifMatch.equals(stored.etag()) && !defects.contains(Defect.IGNORES_A_WRONG_ETAG));
+    }
+
+    /** Decodes {@code aws-chunked} for ASCII contents. */
+    private static String unchunked(String body) {
+        StringBuilder text = new StringBuilder();
+        int position = 0;
+        while (true) {
+            int start = body.indexOf("\r\n", position) + 2;
+            int length = Integer.parseInt(body.substring(position, start - 2).replaceFirst(";.*", ""), 16);
+            if (length == 0) {
+                return text.toString();
+            }
+            text.append(body, start, start + length);
+            position = start + length + 2;
+        }
+    }
+
+    private Reply list(URI uri) {
+        Map<String, String> query = new HashMap<>();
+        Stream.of(uri.getQuery().split("&", -1))
+                .map(parameter -> parameter.split("=", 2))
+                .forEach(pair -> query.put(pair[0], pair[1]));
+        List<String> rest = objects.keySet().stream()
+                .filter(key -> key.startsWith(query.getOrDefault("prefix", "")))
+                .filter(key -> key.compareTo(query.getOrDefault("continuation-token", "")) > 0)
+                .toList();
+        String next = rest.size() > PAGE
+                ? "<IsTruncated>true</IsTruncated><NextContinuationToken>" + rest.get(PAGE - 1)
+                        + "</NextContinuationToken>"
+                : "<IsTruncated>false</IsTruncated>";
+        String contents = rest.stream()
+                .limit(PAGE)
+                .map(key -> "<Contents><Key>" + key + "</Key></Contents>")
+                .collect(Collectors.joining());
+        return new Reply(200, "<ListBucketResult>" + next + contents + "</ListBucketResult>", null);
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        clients.forEach(S3Client::close);
+    }
+}

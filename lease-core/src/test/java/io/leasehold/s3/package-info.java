@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.s3;
+
+import org.jspecify.annotations.NullMarked;
