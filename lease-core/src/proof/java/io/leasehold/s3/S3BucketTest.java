@@ -129,6 +129,30 @@ class S3BucketTest {
     }
 
     @Test
+    void aUserThatIsLimitedToAPrefixPassesOnlyThere() throws Exception {
+        try (S3Client client = SeaweedServer.clientBuilder(server.port(), SeaweedServer.MINIMAL).build()) {
+            S3Stores.of(client, new S3Stores.Options(BUCKET, S3Stores.Options.DEFAULT_PREFIX, TIMEOUT))
+                    .lease(name)
+                    .check();
+            assertThatThrownBy(S3Stores.of(client, new S3Stores.Options(BUCKET, "other/", TIMEOUT)).lease(name)::check)
+                    .isInstanceOf(LeaseConfigurationException.class)
+                    .hasMessageContaining("A permission is missing");
+        }
+    }
+
+    @Test
+    void aDeletedLeaseContinuesWithTheEpochOfItsState() {
+        LeaderLease first = start(stores(ADMIN, BUCKET));
+        first.state().commit("orders", "1");
+        first.close();
+        server.client().deleteObject(request -> request.bucket(BUCKET).key("leasehold/leases/" + name));
+        LeaderLease second = start(stores(ADMIN, BUCKET));
+        time.passUntil(second::isHeld);
+        assertThat(second.requireEpoch()).isGreaterThan(1);
+        assertThat(second.state().entries()).isEqualTo(Map.of("orders", "1"));
+    }
+
+    @Test
     void anUnknownAccessKeyIsNamed() {
         assertThatThrownBy(stores("unknown", BUCKET).lease(name)::check)
                 .isInstanceOf(LeaseConfigurationException.class)

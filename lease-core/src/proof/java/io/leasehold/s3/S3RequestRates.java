@@ -12,8 +12,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
@@ -22,7 +20,6 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /** Counts the requests of three idle instances at the default settings, for docs/s3.md. Runs in real time, and only by name. */
 class S3RequestRates {
-    private static final Logger LOG = LoggerFactory.getLogger(S3RequestRates.class);
     private static final Duration SETTLING = Duration.ofMinutes(1);
     private static final Duration COUNTING = Duration.ofMinutes(2);
     private static final int PARTITIONS = 12;
@@ -65,7 +62,7 @@ class S3RequestRates {
                 Thread.sleep(SETTLING.toMillis());
                 counter.counts.clear();
                 Thread.sleep(COUNTING.toMillis());
-                LOG.info("Requests in {}: {}", COUNTING, new TreeMap<>(counter.counts));
+                System.out.println("Requests in " + COUNTING + ": " + new TreeMap<>(counter.counts));
                 assertThat(leases).filteredOn(LeaderLease::isHeld).hasSize(1);
                 assertThat(partitioned).allMatch(instance -> instance.held().size() == PARTITIONS / 3);
             } finally {

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -56,7 +57,7 @@ public final class SeaweedServer {
 
     private SeaweedServer() {}
 
-    /** The one server of this JVM. Returns when {@link #BUCKET} accepts writes. */
+    /** The one server of this JVM. Returns when {@link #BUCKET} accepts writes, about 20 s after the start. */
     public static synchronized SeaweedServer shared() {
         if (shared == null) {
             Path program = Requirements.serverProgram("seaweedfs", "weed");
@@ -97,13 +98,11 @@ public final class SeaweedServer {
 
     private void start(Path program, Path directory) throws IOException {
         Path log = directory.resolve("log");
-        ProcessBuilder builder = new ProcessBuilder(command(program, directory))
+        Process process = new ProcessBuilder(command(program, directory))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(log.toFile());
-        // By default, the first write waits 15 s for seven volumes.
-        builder.environment().put("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1");
-        Process process = builder.start();
+                .redirectOutput(log.toFile())
+                .start();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process, directory)));
         await().atMost(Duration.ofMinutes(2))
                 .failFast(() -> {
@@ -123,7 +122,7 @@ public final class SeaweedServer {
                 "-ip=127.0.0.1",
                 "-ip.bind=127.0.0.1",
                 "-master.telemetry=false",
-                "-master.volumeSizeLimitMB=1024",
+                "-master.volumeSizeLimitMB=256",
                 "-volume.max=40",
                 "-volume.minFreeSpace=0",
                 "-filer.localSocket=" + directory.resolve("filer.sock"),
@@ -134,17 +133,23 @@ public final class SeaweedServer {
                 "-s3.port.iceberg=0"));
         Stream.of("master.port", "volume.port", "filer.port")
                 .forEach(name -> command.add("-" + name + "=" + Ports.reserve()));
-        Stream.of("master", "volume", "filer", "s3")
-                .forEach(name -> command.add("-" + name + ".port.grpc=" + Ports.reserve()));
+        for (String service : List.of("master", "volume", "filer", "s3")) {
+            int grpc = Ports.reserve();
+            command.add("-" + service + ".port.grpc=" + grpc);
+            // SeaweedFS also listens on this socket, and a killed server leaves it behind.
+            new File("/tmp/seaweedfs-" + service + "-grpc-" + grpc + ".sock").deleteOnExit();
+        }
         return command;
     }
 
-    /** The first write allocates the bucket's volumes. */
+    /** The first write allocates a volume. The master then warms up for 15 s, and the second write waits for that. */
     private void createBucket() {
         if (client.listBuckets().buckets().isEmpty()) {
             client.createBucket(request -> request.bucket(BUCKET));
         }
-        client.putObject(request -> request.bucket(BUCKET).key("ready"), RequestBody.fromString("ready"));
+        for (String key : List.of("started", "ready")) {
+            client.putObject(request -> request.bucket(BUCKET).key(key), RequestBody.fromString(key));
+        }
     }
 
     private static void stop(Process process, Path directory) {

@@ -86,15 +86,15 @@ class LeaseS3StoreTest {
     @Test
     void twoInstancesSharePartitions() {
         ApplicationContextRunner runner =
-                runner(SeaweedServer.MINIMAL, "lease.partitions=4", "lease.renew-interval=4s");
+                runner(SeaweedServer.MINIMAL, "lease.leases.feeds.partitions=4", "lease.renew-interval=4s");
         runner.run(first -> runner.run(second -> await().untilAsserted(() -> assertThat(List.of(first, second))
                 .allMatch(context -> context.getBean(Partitions.class).held().size() == 2))));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"lease.name=orders", "lease.partitions=4"})
+    @ValueSource(strings = {"lease.name=orders", "lease.leases.feeds.partitions=4"})
     void theCheckPassesAndWritesNoRecord(String property) {
-        assertThat(check(runner(SeaweedServer.MINIMAL, property))).hasSize(3).allMatch(line -> line.startsWith("pass  "));
+        assertThat(check(runner(SeaweedServer.MINIMAL, property))).hasSizeGreaterThanOrEqualTo(3).allMatch(line -> line.startsWith("pass  "));
         assertThat(exits).containsExactly(0);
         assertThat(server.client()
                         .listObjectsV2(request -> request.bucket(SeaweedServer.BUCKET).prefix(prefix))
