@@ -7,8 +7,9 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** What the server's error replies mean. */
 final class S3Errors {
-    private static final String PERMISSIONS = "Allow s3:GetObject and s3:PutObject for the objects below the prefix, and"
-            + " s3:ListBucket for the bucket. With SSE-KMS, also allow kms:GenerateDataKey and kms:Decrypt.";
+    private static final String PERMISSIONS =
+            "Allow s3:GetObject and s3:PutObject for the objects below the prefix, and"
+                    + " s3:ListBucket for the bucket. With SSE-KMS, also allow kms:GenerateDataKey and kms:Decrypt.";
 
     private S3Errors() {}
 

@@ -108,6 +108,7 @@ public final class S3Stores {
 
     /** Some servers and proxies normalize paths, so that two keys would be one object. */
     private static boolean isNormalized(String path) {
-        return Stream.of(path.split("/", -1)).noneMatch(part -> part.isEmpty() || part.equals(".") || part.equals(".."));
+        return Stream.of(path.split("/", -1))
+                .noneMatch(part -> part.isEmpty() || part.equals(".") || part.equals(".."));
     }
 }

@@ -54,8 +54,8 @@ class S3BucketTest {
     private final class Recorder implements ExecutionInterceptor {
         @Override
         public void beforeTransmission(Context.BeforeTransmission context, ExecutionAttributes attributes) {
-            requests.add(context.httpRequest().method() + " "
-                    + context.httpRequest().encodedPath());
+            requests.add(
+                    context.httpRequest().method() + " " + context.httpRequest().encodedPath());
         }
     }
 
@@ -130,11 +130,13 @@ class S3BucketTest {
 
     @Test
     void aUserThatIsLimitedToAPrefixPassesOnlyThere() throws Exception {
-        try (S3Client client = SeaweedServer.clientBuilder(server.port(), SeaweedServer.MINIMAL).build()) {
+        try (S3Client client = SeaweedServer.clientBuilder(server.port(), SeaweedServer.MINIMAL)
+                .build()) {
             S3Stores.of(client, new S3Stores.Options(BUCKET, S3Stores.Options.DEFAULT_PREFIX, TIMEOUT))
                     .lease(name)
                     .check();
-            assertThatThrownBy(S3Stores.of(client, new S3Stores.Options(BUCKET, "other/", TIMEOUT)).lease(name)::check)
+            assertThatThrownBy(S3Stores.of(client, new S3Stores.Options(BUCKET, "other/", TIMEOUT))
+                            .lease(name)::check)
                     .isInstanceOf(LeaseConfigurationException.class)
                     .hasMessageContaining("A permission is missing");
         }

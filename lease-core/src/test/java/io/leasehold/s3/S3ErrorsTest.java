@@ -25,7 +25,8 @@ class S3ErrorsTest {
     private final LeaseStore lease = stores.lease("orders");
 
     @ParameterizedTest
-    @CsvSource({"404, NoSuchBucket", "404, NotFound", "404, ''", "403, AccessDenied", "500, NoSuchKey", "503, SlowDown"})
+    @CsvSource({"404, NoSuchBucket", "404, NotFound", "404, ''", "403, AccessDenied", "500, NoSuchKey", "503, SlowDown"
+    })
     void onlyNoSuchKeyMeansThatAnObjectIsMissing(int status, String code) {
         server.refuse("GET", status, code);
         assertThatThrownBy(lease::read).isInstanceOf(LeaseStoreException.class);
@@ -90,8 +91,12 @@ class S3ErrorsTest {
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "../states/orders", "a/b"})
     void aNameThatCouldAddressAnotherObjectIsRefused(String name) {
-        assertThatIllegalArgumentException().isThrownBy(() -> stores.lease(name)).withMessageStartingWith("name is");
-        assertThatIllegalArgumentException().isThrownBy(() -> stores.state(name)).withMessageStartingWith("name is");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> stores.lease(name))
+                .withMessageStartingWith("name is");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> stores.state(name))
+                .withMessageStartingWith("name is");
     }
 
     @ParameterizedTest

@@ -120,7 +120,8 @@ class ArchitectureTest {
             onlyKnows("pulsar", "org.springframework.pulsar..", "org.apache.pulsar..");
 
     @ArchTest
-    static final ArchRule onlyItsPackageKnowsSqs = onlyKnows("sqs", "io.awspring..", "software.amazon.awssdk.services.sqs..");
+    static final ArchRule onlyItsPackageKnowsSqs =
+            onlyKnows("sqs", "io.awspring..", "software.amazon.awssdk.services.sqs..");
 
     @ArchTest
     static final ArchRule onlyItsStoresKnowS3 = onlyKnows(

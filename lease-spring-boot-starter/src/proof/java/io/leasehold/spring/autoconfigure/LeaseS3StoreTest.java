@@ -94,10 +94,13 @@ class LeaseS3StoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"lease.name=orders", "lease.leases.feeds.partitions=4"})
     void theCheckPassesAndWritesNoRecord(String property) {
-        assertThat(check(runner(SeaweedServer.MINIMAL, property))).hasSizeGreaterThanOrEqualTo(3).allMatch(line -> line.startsWith("pass  "));
+        assertThat(check(runner(SeaweedServer.MINIMAL, property)))
+                .hasSizeGreaterThanOrEqualTo(3)
+                .allMatch(line -> line.startsWith("pass  "));
         assertThat(exits).containsExactly(0);
         assertThat(server.client()
-                        .listObjectsV2(request -> request.bucket(SeaweedServer.BUCKET).prefix(prefix))
+                        .listObjectsV2(
+                                request -> request.bucket(SeaweedServer.BUCKET).prefix(prefix))
                         .contents())
                 .allMatch(object -> object.key().startsWith(prefix + "probes/"));
     }

@@ -15,7 +15,15 @@ class UnverifiedRenewalsOnS3Test {
                 OutageApplication application = new OutageApplication(
                         beans -> beans.registerBean(S3Client.class, () -> client(proxy)),
                         BootModules.only(
-                                "actuate", "health", "http", "jackson", "micrometer", "servlet", "tomcat", "web.", "webmvc"),
+                                "actuate",
+                                "health",
+                                "http",
+                                "jackson",
+                                "micrometer",
+                                "servlet",
+                                "tomcat",
+                                "web.",
+                                "webmvc"),
                         "lease.store=s3",
                         "lease.s3.bucket=" + SeaweedServer.BUCKET,
                         "lease.s3.prefix=" + UUID.randomUUID() + "/")) {

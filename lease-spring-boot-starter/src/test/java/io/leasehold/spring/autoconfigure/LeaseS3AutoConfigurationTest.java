@@ -126,11 +126,15 @@ class LeaseS3AutoConfigurationTest {
     void severalClientsNeedAPrimaryOne() {
         assertRefused(
                 withClientBean()
-                        .withBean("second", S3Client.class, () -> server.clientBuilder().build()),
+                        .withBean(
+                                "second",
+                                S3Client.class,
+                                () -> server.clientBuilder().build()),
                 "several S3Client beans",
                 "@Primary");
         assertLeads(withClientBean()
-                .withBean("second", S3Client.class, () -> server.clientBuilder().build(), bean -> bean.setPrimary(true)));
+                .withBean(
+                        "second", S3Client.class, () -> server.clientBuilder().build(), bean -> bean.setPrimary(true)));
     }
 
     @Test
