@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -56,7 +57,7 @@ public final class SeaweedServer {
 
     private SeaweedServer() {}
 
-    /** The one server of this JVM. Returns when {@link #BUCKET} accepts writes. */
+    /** The one server of this JVM. Returns when {@link #BUCKET} accepts writes, about 20 s after the start. */
     public static synchronized SeaweedServer shared() {
         if (shared == null) {
             Path program = Requirements.serverProgram("seaweedfs", "weed");
@@ -132,17 +133,23 @@ public final class SeaweedServer {
                 "-s3.port.iceberg=0"));
         Stream.of("master.port", "volume.port", "filer.port")
                 .forEach(name -> command.add("-" + name + "=" + Ports.reserve()));
-        Stream.of("master", "volume", "filer", "s3")
-                .forEach(name -> command.add("-" + name + ".port.grpc=" + Ports.reserve()));
+        for (String service : List.of("master", "volume", "filer", "s3")) {
+            int grpc = Ports.reserve();
+            command.add("-" + service + ".port.grpc=" + grpc);
+            // SeaweedFS also listens on this socket, and a killed server leaves it behind.
+            new File("/tmp/seaweedfs-" + service + "-grpc-" + grpc + ".sock").deleteOnExit();
+        }
         return command;
     }
 
-    /** The first write allocates the bucket's volumes. */
+    /** The first write allocates a volume. The master then warms up for 15 s, and the second write waits for that. */
     private void createBucket() {
         if (client.listBuckets().buckets().isEmpty()) {
             client.createBucket(request -> request.bucket(BUCKET));
         }
-        client.putObject(request -> request.bucket(BUCKET).key("ready"), RequestBody.fromString("ready"));
+        for (String key : List.of("started", "ready")) {
+            client.putObject(request -> request.bucket(BUCKET).key(key), RequestBody.fromString(key));
+        }
     }
 
     private static void stop(Process process, Path directory) {

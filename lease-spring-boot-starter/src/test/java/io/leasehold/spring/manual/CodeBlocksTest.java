@@ -33,6 +33,7 @@ import org.springframework.util.StringUtils;
 @ExtendWith(OutputCaptureExtension.class)
 class CodeBlocksTest {
     private static final String UNKNOWN_KEY = "Did you mean";
+    private static final Set<String> IAM_POLICY = Set.of("Version", "Statement");
     private static final Pattern IMPORT = Pattern.compile("(?m)^import .*;$");
     private static final List<Page> TEST_SOURCES = Manual.files(Manual.ROOT, ".java")
             .filter(path -> path.toString().matches(".*/src/(test|proof)/java/.*"))
@@ -145,7 +146,7 @@ class CodeBlocksTest {
         Set<String> stateFields = fields(Page.read(state.resolve("term-1.json")).text());
         stateFields.remove("seeded");
 
-        assertThat(blocks("json").map(block -> fields(block.code())))
+        assertThat(blocks("json").map(block -> fields(block.code())).filter(fields -> !fields.equals(IAM_POLICY)))
                 .containsExactly(
                         fields(Page.read(directory.resolve("term-1.json")).text()), stateFields);
     }
