@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * and may contain any character of a lease's name. The name of a partition's state contains {@code #}.
  *
  * <p>Implementations are thread-safe, and give every call a timeout. Any exception means that the outcome is unknown. Its message
- * is logged, so it must contain neither secrets nor values. A {@link io.leasehold.store.LeaseConfigurationException} during the
- * startup check fails the start.
+ * is logged, so it must contain neither secrets nor values.
  */
 public interface VersionedStore {
 
@@ -55,7 +54,8 @@ public interface VersionedStore {
     String location(String key);
 
     /**
-     * Checks at startup that a key can be written, without changing it. Does nothing by default; the key is read in any case.
+     * Checks that a key can be written, without changing it. {@code LeaderLease.check()} and {@code --lease.check} call this, and
+     * then read the key. Does nothing by default.
      *
      * @param key the key, which may not exist
      * @throws io.leasehold.store.LeaseConfigurationException if a person has to change something first

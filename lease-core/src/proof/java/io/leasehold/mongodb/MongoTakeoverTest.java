@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Updates;
 import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandSucceededEvent;
 import io.leasehold.mongodb.OrderWriter.Transaction;
@@ -58,6 +60,23 @@ class MongoTakeoverTest {
         assertThat(successor.store.snapshot()).isEqualTo(Map.of("offset", "2"));
         successor.open(2).write(setting("other", "x"));
         assertThat(successor.open(3).entries()).isEqualTo(Map.of("offset", "2", "other", "x"));
+    }
+
+    /** Later releases have to read these documents. */
+    @Test
+    void theStoredFormatOfAnUncopiedCheckpointIsRead() {
+        String stored = """
+                {"lease":"lease","holder":"a","epoch":3,"sequence":7,"entries":{"offset":"1"}}""";
+        leader.collection("leasehold").updateOne(Filters.eq("states/orders"), Updates.set("value", stored));
+        leader.collection("leasehold_fences").insertOne(Document.parse("""
+                {_id: 'orders/1', state: 'orders', epoch: NumberLong(3), holder: 'a', updates: NumberLong(1),
+                 replaces: '487b05b4252013b62024155e5c7cd137dd205b088f1e0432e1f36968b1129fe1',
+                 entries: '{"offset":"2"}'}"""));
+
+        assertThat(successor.open(4).entries()).isEqualTo(Map.of("offset", "2"));
+        assertThat(leader.collection("leasehold_fences").find(Filters.eq("orders/1")))
+                .singleElement()
+                .satisfies(fence -> assertThat(fence).containsEntry("sealed", true));
     }
 
     @ParameterizedTest

@@ -15,6 +15,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /** Creates stores on a server. Their {@link StartupChecks} run once all beans exist. */
 public abstract class ServerStoreFactory implements StoreFactory, SmartInitializingSingleton, DisposableBean {
+    private static final Duration MIN_CALL_TIMEOUT = Duration.ofMillis(10);
     private static final Duration MAX_CALL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
     private static final long RETRY_DELAY_S = 2;
@@ -55,6 +56,9 @@ public abstract class ServerStoreFactory implements StoreFactory, SmartInitializ
     /** The timeout of a call. A call that hangs leaves time for a retry before the next renew, and doesn't delay a commit long. */
     protected static Duration timeout(LeaseSettings settings) {
         Duration half = settings.renewInterval().dividedBy(2);
+        if (half.compareTo(MIN_CALL_TIMEOUT) < 0) {
+            return MIN_CALL_TIMEOUT;
+        }
         return half.compareTo(MAX_CALL_TIMEOUT) > 0 ? MAX_CALL_TIMEOUT : half;
     }
 

@@ -10,7 +10,6 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiFunction;
@@ -22,7 +21,6 @@ import org.springframework.beans.factory.ObjectProvider;
  * options share a client.
  */
 public final class KubernetesStoreFactory extends ServerStoreFactory {
-    private static final Duration MIN_TIMEOUT = Duration.ofMillis(10);
 
     private final @Nullable String namespace;
     private final @Nullable String objectName;
@@ -62,8 +60,8 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
 
     private <T> T open(LeaseSettings settings, BiFunction<KubernetesStores, String, T> opening) {
         String name = objectName(settings);
-        KubernetesStores api = apis.computeIfAbsent(
-                new KubernetesStores.Options(namespace, atLeastMinimum(timeout(settings))), this::connect);
+        KubernetesStores api =
+                apis.computeIfAbsent(new KubernetesStores.Options(namespace, timeout(settings)), this::connect);
         try {
             return opening.apply(api, name);
         } catch (IllegalArgumentException e) {
@@ -126,10 +124,6 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
 
     private String nameSource() {
         return objectName != null ? "lease.kubernetes.name" : "the lease's name";
-    }
-
-    private static Duration atLeastMinimum(Duration timeout) {
-        return timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout;
     }
 
     @Override

@@ -20,7 +20,6 @@ import org.springframework.util.function.SingletonSupplier;
  * the leases, because the context stops them before it destroys any bean.
  */
 public final class MongoStoreFactory extends ServerStoreFactory {
-    private static final Duration MIN_TIMEOUT = Duration.ofMillis(10);
 
     private final boolean ownDatabase;
     private final String collection;
@@ -54,9 +53,8 @@ public final class MongoStoreFactory extends ServerStoreFactory {
     /** Stores with the same timeout are siblings, which are read in one request. */
     private MongoStores stores(LeaseSettings settings) {
         MongoClient application = client.obtain();
-        Duration timeout = timeout(settings);
-        MongoStores.Options options =
-                options(database.obtain(), timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout);
+
+        MongoStores.Options options = options(database.obtain(), timeout(settings));
         return stores.computeIfAbsent(options.timeout(), unused -> MongoStores.of(application, options));
     }
 

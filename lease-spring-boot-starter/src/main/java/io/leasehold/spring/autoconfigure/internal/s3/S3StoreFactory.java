@@ -17,7 +17,6 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /** Creates stores in one bucket. All share a client, and those with the same timeout share a probe of the server. Thread-safe. */
 public final class S3StoreFactory extends ServerStoreFactory {
-    private static final Duration MIN_TIMEOUT = Duration.ofMillis(10);
 
     private final @Nullable String bucket;
     private final String prefix;
@@ -67,7 +66,7 @@ public final class S3StoreFactory extends ServerStoreFactory {
                     "Set it to the name of an existing bucket.");
         }
         try {
-            return new S3Stores.Options(bucket, prefix, timeout.compareTo(MIN_TIMEOUT) < 0 ? MIN_TIMEOUT : timeout);
+            return new S3Stores.Options(bucket, prefix, timeout);
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
                     "lease.s3." + e.getMessage() + ".",
