@@ -50,7 +50,7 @@ final class FencedTransaction implements StateSession.Enlistment {
         this.onClose = onClose;
     }
 
-    /** Each call needs one of {@link #close()}. */
+    /** Each call must be followed by a call of {@link #close()}. */
     FencedTransaction retain() {
         users++;
         return this;
@@ -165,7 +165,7 @@ final class FencedTransaction implements StateSession.Enlistment {
         try {
             durable = (committed && waitsForMajority) || fences.hasCommitted(written.fence(), written.replaced());
             if (committed && !durable) {
-                throw new StateStoreException("A change of the primary has rolled back a committed transaction on "
+                throw new StateStoreException("MongoDB changed its primary and rolled back a committed transaction on "
                         + document.location() + ". The next term repeats its work. Use the write concern majority.");
             }
         } catch (RuntimeException | Error e) {

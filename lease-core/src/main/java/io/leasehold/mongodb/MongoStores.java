@@ -90,8 +90,7 @@ public final class MongoStores {
                 .withWriteConcern(WriteConcern.MAJORITY)
                 .withReadConcern(ReadConcern.LOCAL)
                 .withReadPreference(ReadPreference.primary());
-        MongoCollection<BsonDocument> collection = database.getCollection(options.collection(), BsonDocument.class)
-                .withTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
+        MongoCollection<BsonDocument> collection = database.getCollection(options.collection(), BsonDocument.class);
         this.documents = new MongoDocuments(database, collection, options.timeout());
         OpenTransactions transactions = new OpenTransactions(client, options.timeout());
         MongoCollection<BsonDocument> fences =

@@ -3,7 +3,7 @@ package io.leasehold.spring.transaction;
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
     NO_DATABASE(
-            "the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb), and declare the transaction manager as a bean"),
+            "the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb). The transaction manager must be a bean"),
     OTHER_CLIENT(
             "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb, and use the primary MongoClient bean for both"),
     OTHER_DATABASE(
