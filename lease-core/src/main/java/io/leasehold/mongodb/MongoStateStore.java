@@ -80,7 +80,12 @@ final class MongoStateStore implements StateStore {
             return Map.of();
         }
         Map<String, String> newer = fences.entriesAfter(found, ReadConcern.MAJORITY);
-        return newer == null ? found.entries() : Map.copyOf(newer);
+        if (newer != null) {
+            return Map.copyOf(newer);
+        }
+        // A checkpoint may have left its fence document since the first read. Then the state has it now.
+        StateRecord current = document.read();
+        return current == null ? Map.of() : current.entries();
     }
 
     @Override
