@@ -124,12 +124,15 @@ public abstract class NetworkTermsContract extends TermEndsContract {
         time.assertDuring(TTL.minus(RENEW), () -> !(cutOff.isHeld() && standby.isHeld()));
         assertThat(cutOff.isHeld()).isFalse();
         passUntilSucceeded(cutOff, standby);
-        time.assertDuring(TTL.multipliedBy(2), () -> standby.requireEpoch() == 2 && !cutOff.isHeld());
+        // Not always 2: the stalled renewal can reach a slow server just before the standby's first claim.
+        long epoch = standby.requireEpoch();
+        assertThat(epoch).isGreaterThan(1);
+        time.assertDuring(TTL.multipliedBy(2), () -> standby.requireEpoch() == epoch && !cutOff.isHeld());
         proxy.heal();
         time.waitFor(cutOff);
         standby.close();
         passUntilSucceeded(standby, cutOff);
-        assertThat(cutOff.requireEpoch()).isGreaterThan(2);
+        assertThat(cutOff.requireEpoch()).isGreaterThan(epoch);
     }
 
     /** Returns when the lease has failed to reconnect, and two ttl have passed. */
