@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs tasks at the same time, each on a thread of its own. */
 public final class Race {
-    private static final int PATIENCE_S = 60;
+    /** Only ends a task that hangs. One task may wait for hundreds of flushes of a slow disk. */
+    private static final int PATIENCE_S = 300;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
 

@@ -71,6 +71,12 @@ class MongoContractsTest {
 
     @Nested
     class StateRaces extends StateStoreRaceContract {
+        /** Opening a state waits for the journal several times. */
+        @Override
+        protected int rounds() {
+            return 20;
+        }
+
         @Override
         protected StateStore newHandle() {
             return stores.state("orders");

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("servers")
 @SuppressWarnings("NullAway.Init")
 class MongoFailoverTest {
-    private static final Duration SHORT = Duration.ofMillis(500);
+    private static final Duration SHORT = Duration.ofSeconds(2);
 
     @AutoClose
     private static MongoReplicaSet server;

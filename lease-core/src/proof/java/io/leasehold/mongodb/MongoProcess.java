@@ -45,6 +45,8 @@ final class MongoProcess implements AutoCloseable {
                     "--nounixsocket",
                     "--wiredTigerCacheSizeGB=0.25",
                     "--setParameter=enableTestCommands=1",
+                    // The server's own election after a step-down would compete with the one that the test starts.
+                    "--setParameter=enableElectionHandoff=false",
                     "--setParameter=diagnosticDataCollectionEnabled=false"));
             command.addAll(options);
             process = new ProcessBuilder(command)

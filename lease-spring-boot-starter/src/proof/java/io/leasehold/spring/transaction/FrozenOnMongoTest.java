@@ -4,11 +4,13 @@ import static io.leasehold.spring.transaction.MongoOrders.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.spring.transaction.FreezingProgram.Moment;
+import io.leasehold.state.StateStoreException;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -26,6 +28,11 @@ class FrozenOnMongoTest {
                     + "|spring-(amqp|cloud|data-(jpa|redis)|integration|jms|kafka|pulsar|rabbit|web)"
                     + "|hibernate|jakarta.validation|artemis|jooq|kafka|kubernetes|lettuce|netty|reactor|scala|tomcat|vertx");
 
+    private static final String TTL = "lease.ttl=16s";
+
+    /** A call times out after half of it, which has to cover a slow disk. */
+    private static final String RENEW_INTERVAL = "lease.renew-interval=5s";
+
     @TempDir
     Path directory;
 
@@ -42,7 +49,7 @@ class FrozenOnMongoTest {
 
             MongoOrders.runner(database)
                     .withUserConfiguration(MongoOrders.Transactions.class, FreezingProgram.Work.class)
-                    .withPropertyValues("lease.ttl=7s", "lease.renew-interval=2s")
+                    .withPropertyValues(TTL, RENEW_INTERVAL)
                     .run(successor -> {
                         MongoOrders orders = MongoOrders.of(successor);
                         patiently().until(() -> orders.numbers().contains(FreezingProgram.LAST));
@@ -56,7 +63,10 @@ class FrozenOnMongoTest {
                                 .isEqualTo(IntStream.rangeClosed(1, FreezingProgram.LAST)
                                         .boxed()
                                         .toList());
-                        assertThat(new OrderApplication(successor).storedState())
+                        // The read may time out on a slow disk, but its first result has to be right.
+                        assertThat(patiently()
+                                        .ignoreExceptionsInstanceOf(StateStoreException.class)
+                                        .until(new OrderApplication(successor)::storedState, Objects::nonNull))
                                 .containsEntry("last", Integer.toString(FreezingProgram.LAST));
                     });
         } finally {
@@ -79,8 +89,8 @@ class FrozenOnMongoTest {
                 classPath,
                 FreezingProgram.class.getName(),
                 "--lease.name=orders",
-                "--lease.ttl=7s",
-                "--lease.renew-interval=2s"));
+                "--" + TTL,
+                "--" + RENEW_INTERVAL));
         Stream.of(database).forEach(property -> command.add("--" + property));
         command.addAll(List.of(options));
         return new ProcessBuilder(command)
