@@ -16,6 +16,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
 
@@ -32,6 +33,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     private static final long serialVersionUID = 1L;
 
     private final transient LeaseResolver leases;
+    private transient @Nullable ConfigurableListableBeanFactory beans;
     private transient @Nullable LeaderOnlyRegistry registry;
     private transient @Nullable LeaderOnlyAdvice advice;
 
@@ -53,7 +55,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     @Override
     public void setBeanFactory(BeanFactory beanFactory) {
         super.setBeanFactory(beanFactory);
-        ConfigurableListableBeanFactory beans = (ConfigurableListableBeanFactory) beanFactory;
+        beans = (ConfigurableListableBeanFactory) beanFactory;
         registry = new LeaderOnlyRegistry(beans, leases);
         advice = new LeaderOnlyAdvice(registry, leases);
         advisor = advice.firstCheck();
@@ -65,13 +67,22 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     public void afterSingletonsInstantiated() {
         registry().validate();
         // Later post-processors may have added advice.
-        registry().annotatedSingletons().forEach(advice()::addLastCheck);
+        registry().annotatedSingletons().forEach(advice()::complete);
+        Objects.requireNonNull(beans).addBeanPostProcessor(new BeanPostProcessor() {
+            @Override
+            public Object postProcessAfterInitialization(Object lateBean, String name) {
+                if (LeaderOnlyAdvice.isGuarded(lateBean)) {
+                    advice().complete(lateBean);
+                }
+                return lateBean;
+            }
+        });
         registry().prepareScheduled();
     }
 
     /**
      * Registers a listener for the start of work that only a leader does: a message of a container that follows a lease, or a
-     * call of an annotated method. To be called once all singletons exist.
+     * call of an annotated method. Earlier listeners stay registered. To be called once all singletons exist.
      *
      * @param listener called with the term, on the thread of the work and before it
      */

@@ -2,13 +2,11 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
-import io.leasehold.spring.internal.Causes;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.Waits;
 import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.container.ListenerGuard;
 import io.leasehold.spring.internal.container.MessageGate;
-import io.leasehold.state.StateFenceException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -198,17 +196,14 @@ public class ListenerContainer {
     }
 
     /**
-     * Refuses a message whose listener has failed because the term is ending, by throwing what {@link #admit} throws. Returns
-     * for any other failure. To be called while the message still counts as being handled. The guard does this itself.
+     * Refuses a message whose listener has failed, if its term drains or has ended, by throwing what {@link #admit} throws.
+     * Returns if the term goes on. To be called while the message still counts as being handled. The guard does this itself.
      *
      * @param failure what the listener has thrown
      * @param arguments what the container has called the listener with
      */
     protected final void refuseIfTermEnded(Throwable failure, @Nullable Object... arguments) {
-        if (Causes.include(failure, NotHolderException.class) || Causes.include(failure, StateFenceException.class)) {
-            // No new term begins while a message is being handled, so this checks the term of the message.
-            gate.readmit(() -> admit(arguments));
-        }
+        gate.refuseIfTermEnded(failure, () -> admit(arguments));
     }
 
     /**
@@ -223,7 +218,9 @@ public class ListenerContainer {
     }
 
     /**
-     * Makes a task part of the message that this thread handles, if it handles one.
+     * Makes a task part of this thread's work, if it has any: a message, an event, a {@link LeaderOnly} call or the work on a
+     * partition. The task's transactions are then fenced, and its {@code @LeaderOnly} calls throw instead of being skipped. The
+     * work has to wait for the task.
      *
      * @param task the work for another thread
      * @return the task for that thread

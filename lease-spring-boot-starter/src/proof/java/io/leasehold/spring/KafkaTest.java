@@ -111,13 +111,14 @@ class KafkaTest extends ListenerContract {
         theContainerOfAnAnnotatedMethodFollows(Handlers.class);
     }
 
-    @Test
-    void aRecordThatOutlivesItsTermIsNotRecovered() {
+    @ParameterizedTest
+    @EnumSource(names = {"COMMIT", "FAIL", "HIDE_FAILURE"})
+    void aRecordThatOutlivesItsTermIsNotRecovered(LateWork late) {
         List<Object> recovered = new CopyOnWriteArrayList<>();
         CommonErrorHandler givesUpAtOnce =
                 new DefaultErrorHandler((record, failure) -> recovered.add(record), new FixedBackOff(0, 0));
         aMessageThatOutlivesItsTermComesAgain(
-                LateWork.COMMIT, context -> context.registerBean(CommonErrorHandler.class, () -> givesUpAtOnce));
+                late, context -> context.registerBean(CommonErrorHandler.class, () -> givesUpAtOnce));
         assertThat(recovered).isEmpty();
     }
 

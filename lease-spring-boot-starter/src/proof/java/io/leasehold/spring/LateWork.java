@@ -1,7 +1,10 @@
 package io.leasehold.spring;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
 import java.time.Duration;
 import org.springframework.context.ApplicationContext;
@@ -9,15 +12,21 @@ import org.springframework.context.ApplicationContext;
 /** What a listener does after it was frozen past the deadline of its term. */
 enum LateWork {
     CALL,
-    COMMIT;
+    COMMIT,
+    /** As a driver does whose connection the successor has closed. */
+    FAIL,
+    /** As an error handler inside the guard does. The listener returns. */
+    HIDE_FAILURE;
 
     void run(ApplicationContext context, TestClock clock) {
         Lease term = context.getBean(LeaderLease.class).current().orElseThrow();
         clock.advance(Duration.ofHours(2));
-        if (this == CALL) {
-            context.getBean(Service.class).book();
-        } else {
-            term.state().commit("booked", "true");
+        Service service = context.getBean(Service.class);
+        switch (this) {
+            case CALL -> service.book();
+            case COMMIT -> term.state().commit("booked", "true");
+            case FAIL -> throw new IllegalStateException("The connection is closed");
+            case HIDE_FAILURE -> assertThatThrownBy(service::book).isInstanceOf(NotHolderException.class);
         }
     }
 

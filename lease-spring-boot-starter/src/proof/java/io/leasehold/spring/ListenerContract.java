@@ -352,9 +352,13 @@ abstract class ListenerContract {
         proceed.countDown();
         await().until(() -> !term.isHeld());
         clock.advanceUntil(replica.lease()::isHeld);
-        assertThat(frozen.doneNs()).as("end of the frozen listener call").isNull();
+        assertThat(frozen.doneNs() != null)
+                .as("the frozen listener call has returned")
+                .isEqualTo(late == LateWork.HIDE_FAILURE);
         if (technology.keepsMessages()) {
-            await().until(() -> replica.received().done().contains(frozen.text()));
+            await().until(() -> replica.received().messages().stream()
+                    .anyMatch(
+                            again -> again != frozen && again.text().equals(frozen.text()) && again.doneNs() != null));
         }
     }
 

@@ -147,11 +147,17 @@ class RabbitTest extends ListenerContract {
     }
 
     @ParameterizedTest
-    @CsvSource({"simple, default-requeue-rejected=false", "simple, retry.enabled=true", "direct, retry.enabled=true"})
-    void aMessageThatOutlivesItsTermIsNotRejected(String kind, String setting) {
+    @CsvSource({
+        "simple, default-requeue-rejected=false, COMMIT",
+        "simple, default-requeue-rejected=false, FAIL",
+        "simple, default-requeue-rejected=false, HIDE_FAILURE",
+        "simple, retry.enabled=true, FAIL",
+        "direct, retry.enabled=true, FAIL"
+    })
+    void aMessageThatOutlivesItsTermIsNotRejected(String kind, String setting, LateWork late) {
         String prefix = "spring.rabbitmq.listener.";
         aMessageThatOutlivesItsTermComesAgain(
-                LateWork.COMMIT,
+                late,
                 context -> {},
                 prefix + "type=" + kind,
                 prefix + kind + "." + setting,

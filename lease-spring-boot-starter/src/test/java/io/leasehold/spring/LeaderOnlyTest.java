@@ -104,8 +104,6 @@ class LeaderOnlyTest {
                     await().until(() -> listeners(leader).stage() == Stage.STOPPING);
                     assertThat(listeners(leader).inFlight()).isEqualTo(1);
                     assertThat(other.isHeld()).isFalse();
-                    work.run();
-                    assertThat(work.calls()).isEqualTo(1);
 
                     proceed.countDown();
                     await().until(other::isHeld);

@@ -29,6 +29,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -151,8 +153,9 @@ class SqsContainerTest {
         }
     }
 
-    @Test
-    void aMessageThatOutlivesItsTermBypassesTheErrorHandler() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMessageThatOutlivesItsTermBypassesTheErrorHandler(boolean failsOnTheLease) {
         TestClock clock = TestClock.running();
         List<String> recovered = new CopyOnWriteArrayList<>();
         SqsMessageListenerContainer<String> container = container();
@@ -162,7 +165,7 @@ class SqsContainerTest {
                 clock.advance(Duration.ofHours(2));
             }
             begun.add(message.getPayload());
-            throw new NotHolderException("no lease");
+            throw failsOnTheLease ? new NotHolderException("no lease") : new IllegalStateException("Connection closed");
         });
         container.setErrorHandler(new ErrorHandler<String>() {
             @Override

@@ -6,6 +6,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.internal.PartitionWork;
 import io.leasehold.spring.internal.stream.StreamLease;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
@@ -163,7 +164,8 @@ final class Leases {
                             : own;
                 },
                 handler);
-        context.getBeanProvider(Transactions.class).ifAvailable(partitions::joinTransactions);
+        partitions.joinTransactions(
+                new PartitionWork(context.getBeanProvider(Transactions.class).getIfAvailable(() -> Transactions.NONE)));
         partitions.prepareLeases(crashDetection());
         return partitions;
     }

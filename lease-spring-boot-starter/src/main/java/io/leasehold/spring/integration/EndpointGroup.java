@@ -76,6 +76,10 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         return stoppedConsumers;
     }
 
+    final void refuseAfterFailure(Throwable failure) {
+        refuseIfTermEnded(failure);
+    }
+
     final Collection<InboundEndpoint> sources() {
         return sources.values();
     }

@@ -1,6 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.state.StateFenceException;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -49,7 +50,12 @@ record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageCh
             if (group.hasStoppedConsumers() && !source.isActive()) {
                 throw new NotHolderException("Listener " + group.name() + " received a message after it was stopped");
             }
-            return channel.send(message, timeout);
+            boolean sent = channel.send(message, timeout);
+            LeaderContext.current().requireComplete();
+            return sent;
+        } catch (Throwable failure) {
+            group.refuseAfterFailure(failure);
+            throw failure;
         } finally {
             group.leave();
         }

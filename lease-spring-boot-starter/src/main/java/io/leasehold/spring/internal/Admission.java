@@ -2,29 +2,58 @@ package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
 import io.leasehold.internal.InFlight;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a message or a {@code @LeaderOnly} call may begin under one lease, and counts the calls. Thread-safe. */
+/**
+ * Decides whether a message or a {@code @LeaderOnly} call may begin under one lease, and counts the calls. Thread-safe.
+ *
+ * <p>Work that gets acknowledged never contains a skipped call. Work can pass a call to any thread, so a draining term admits
+ * every call that running work may have made. After the term, such a call makes that work {@linkplain LeaderContext#requireComplete() incomplete}.
+ */
 public final class Admission {
+
+    /** Where a call comes from. */
+    public enum Caller {
+        /** The scheduler, which begins new work. */
+        SCHEDULER,
+        /** A thread that doesn't work for this lease itself. */
+        UNKNOWN,
+        /** This lease's work on this thread, or its container. */
+        WORK,
+        /** Work that has {@linkplain Admission#queueCall() queued} the call. */
+        QUEUE
+    }
+
     private final String leaseName;
     private final boolean keepsState;
+    private final BooleanSupplier handlesMessages;
     private final LeaseJobs jobs = new LeaseJobs();
     private final InFlight calls = new InFlight();
+
+    /** The calls that aren't {@linkplain LeaderContext#isLate() late}. */
+    private final AtomicInteger timelyCalls = new AtomicInteger();
+
     private final TermPreparation preparation = new TermPreparation();
     private final LongAdder skipped = new LongAdder();
+    private final List<Consumer<Lease>> onWork = new CopyOnWriteArrayList<>();
 
-    /** Stays set while the term drains, until all its work has finished. */
-    private volatile @Nullable Lease term;
+    /** That of the latest term. No term begins while work of an earlier one is running. */
+    private volatile @Nullable TermWork work;
 
-    private volatile Consumer<Lease> onWork = begun -> {};
     private volatile boolean applicationStarted;
 
-    public Admission(String leaseName, boolean keepsState) {
+    /** @param handlesMessages whether a container of the lease is handling a message */
+    public Admission(String leaseName, boolean keepsState, BooleanSupplier handlesMessages) {
         this.leaseName = leaseName;
         this.keepsState = keepsState;
+        this.handlesMessages = handlesMessages;
     }
 
     public boolean keepsState() {
@@ -45,7 +74,7 @@ public final class Admission {
 
     /** See {@link WorkNotifier#onWork}. */
     public void onWork(Consumer<Lease> listener) {
-        onWork = listener;
+        onWork.add(listener);
     }
 
     public void markApplicationStarted() {
@@ -58,52 +87,97 @@ public final class Admission {
     }
 
     public void open(Lease begun) {
-        term = begun;
+        work = new TermWork(begun);
     }
 
     public void close() {
-        term = null;
+        TermWork latest = work;
+        if (latest != null) {
+            latest.close();
+        }
     }
 
     public boolean isOpen() {
-        return term != null;
+        return openWork() != null;
     }
 
-    /** Begins a call, or counts it as skipped. If it returns true, {@link #endCall()} must follow. */
-    public boolean beginCall() {
-        boolean begun = beginCall(current -> !current.isSurrendering());
-        if (!begun) {
-            skipped.increment();
-        }
-        return begun;
+    private @Nullable TermWork openWork() {
+        TermWork latest = work;
+        return latest != null && latest.isOpen() ? latest : null;
     }
 
-    /** Begins a call within a message or another call. It is admitted while the term drains, or the caller could commit without it. */
-    public boolean beginRequiredCall() {
-        return beginCall(Lease::isHeld);
+    /** Whether the latest term drains or has ended. */
+    public boolean isEnding() {
+        TermWork latest = work;
+        return latest != null && latest.term().isSurrendering();
     }
 
-    private boolean beginCall(Predicate<Lease> admits) {
+    /** Begins a call. If it returns true, {@link #endCall()} must follow on the same thread. */
+    public boolean beginCall(Caller caller) {
         // Counted before the check, so that a step-down that begins after the check waits for this call.
         calls.begin();
         boolean begun = false;
         try {
-            Lease current = term;
-            if (current != null && preparation.await() && admits.test(current)) {
-                beginWork(current);
-                begun = true;
-            }
+            TermWork current = openWork();
+            begun = current != null && preparation.await() && begin(current, caller);
         } finally {
             if (!begun) {
                 calls.end();
             }
         }
+        TermWork latest = work;
+        if (!begun && latest != null && caller != Caller.SCHEDULER && isWorkRunning()) {
+            latest.markIncomplete();
+        }
         return begun;
     }
 
+    private boolean begin(TermWork current, Caller caller) {
+        boolean late = false;
+        if (current.term().isSurrendering()) {
+            if (!current.term().isHeld()
+                    || caller == Caller.SCHEDULER
+                    || (caller == Caller.UNKNOWN && !isWorkRunning())) {
+                return false;
+            }
+            late = caller != Caller.WORK || LeaderContext.current().isLate();
+        }
+        beginWork(current, late);
+        if (!late) {
+            timelyCalls.incrementAndGet();
+        }
+        return true;
+    }
+
+    private boolean isWorkRunning() {
+        return timelyCalls.get() > 0 || handlesMessages.getAsBoolean();
+    }
+
     public void endCall() {
+        if (!LeaderContext.current().isLate()) {
+            timelyCalls.decrementAndGet();
+        }
         LeaderContext.exit();
         calls.end();
+    }
+
+    /**
+     * Makes the release wait for an asynchronous call that hasn't begun yet.
+     *
+     * @return ends the wait, and may be called repeatedly; null if the lease isn't held, or if it drains and its work has finished
+     */
+    public @Nullable Runnable queueCall() {
+        TermWork current = openWork();
+        if (current == null || !current.term().isHeld() || (current.term().isSurrendering() && !isWorkRunning())) {
+            return null;
+        }
+        AtomicBoolean waiting = new AtomicBoolean(true);
+        current.queued().begin();
+        return () -> {
+            if (waiting.getAndSet(false)) {
+                current.queued().end();
+            }
+        };
     }
 
     /**
@@ -112,25 +186,38 @@ public final class Admission {
      * @param whileDraining whether a draining term admits the message
      */
     public boolean beginMessage(boolean whileDraining) {
-        Lease current = term;
-        if (current == null || (whileDraining ? !current.isHeld() : current.isSurrendering())) {
+        TermWork current = openWork();
+        if (current == null
+                || (whileDraining ? !current.term().isHeld() : current.term().isSurrendering())) {
             return false;
         }
-        beginWork(current);
+        beginWork(current, false);
         return true;
     }
 
-    private void beginWork(Lease current) {
-        onWork.accept(current);
-        LeaderContext.enter(current);
+    private void beginWork(TermWork current, boolean late) {
+        onWork.forEach(listener -> listener.accept(current.term()));
+        LeaderContext.enter(current, late);
     }
 
+    /** Waits for the running calls, and for the queued ones while they can still be admitted. */
     public void awaitCalls() {
+        calls.awaitNone();
+        TermWork current = openWork();
+        while (current != null && current.term().isHeld() && current.queued().count() > 0) {
+            Waits.awaitNone(current.queued(), current.term()::isHeld, Waits.NO_TIMEOUT);
+            calls.awaitNone();
+        }
+        // A queued call may have begun since the first wait.
         calls.awaitNone();
     }
 
     public int runningCalls() {
         return calls.count();
+    }
+
+    public void countSkippedCall() {
+        skipped.increment();
     }
 
     public long skippedCalls() {

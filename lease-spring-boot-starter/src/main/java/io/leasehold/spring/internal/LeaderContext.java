@@ -1,8 +1,11 @@
 package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
 import io.leasehold.state.Transactions;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,18 +13,26 @@ import org.jspecify.annotations.Nullable;
  * and partitions set it. Nested calls and transactions read it. Immutable.
  */
 public final class LeaderContext {
-    /** A message or a {@code @LeaderOnly} call, and the one that it is nested in. */
-    private record Work(Lease term, @Nullable Work outer) {}
+
+    /**
+     * A message or a {@code @LeaderOnly} call, and the one that it is nested in.
+     *
+     * @param late see {@link #isLate()}
+     */
+    private record Work(TermWork of, boolean late, @Nullable Work outer) {}
+
+    /** @param starting whether it is the handler's {@code begin}, which acknowledges nothing */
+    private record OnPartition(Transactions.TermState state, boolean starting) {}
 
     private static final LeaderContext EMPTY = new LeaderContext(null, null, null);
     private static final ThreadLocal<@Nullable LeaderContext> CURRENT = new ThreadLocal<>();
+    private static final AtomicInteger WORKING_THREADS = new AtomicInteger();
 
     private final @Nullable Work work;
     private final @Nullable Lease preparedTerm;
-    private final Transactions.@Nullable TermState partition;
+    private final @Nullable OnPartition partition;
 
-    private LeaderContext(
-            @Nullable Work work, @Nullable Lease preparedTerm, Transactions.@Nullable TermState partition) {
+    private LeaderContext(@Nullable Work work, @Nullable Lease preparedTerm, @Nullable OnPartition partition) {
         this.work = work;
         this.preparedTerm = preparedTerm;
         this.partition = partition;
@@ -31,9 +42,30 @@ public final class LeaderContext {
         return Objects.requireNonNullElse(CURRENT.get(), EMPTY);
     }
 
-    /** The term of the current message or {@code @LeaderOnly} call. A call within such work is never skipped. */
+    /** Whether any thread of this process {@linkplain #isAtWork() is at work}. Only for warnings. */
+    public static boolean isAnyAtWork() {
+        return WORKING_THREADS.get() > 0;
+    }
+
+    /** Whether this is a message, a {@code @LeaderOnly} call, or an event or action of a partition. Its calls are never skipped. */
+    public boolean isAtWork() {
+        return work != null || (partition != null && !partition.starting);
+    }
+
+    /** Whether this is a message or a call of the lease, or is nested in one. */
+    public boolean worksFor(String lease) {
+        return Stream.iterate(work, Objects::nonNull, Work::outer)
+                .anyMatch(each -> each.of.term().name().equals(lease));
+    }
+
+    /** Whether the work has joined a draining term from another thread. It admits no further threads, so that the drain ends. */
+    public boolean isLate() {
+        return work != null && work.late;
+    }
+
+    /** The term of the current message or {@code @LeaderOnly} call. */
     public @Nullable Lease admittedTerm() {
-        return work == null ? null : work.term;
+        return work == null ? null : work.of.term();
     }
 
     /** The term whose {@code LeadershipAcquired} listeners this thread is calling. */
@@ -43,16 +75,34 @@ public final class LeaderContext {
 
     /** The term that fences this thread's transactions: the admitted one, or else the prepared one. */
     public @Nullable Lease term() {
-        return work == null ? preparedTerm : work.term;
+        return work == null ? preparedTerm : work.of.term();
     }
 
     public Transactions.@Nullable TermState partition() {
-        return partition;
+        return partition == null ? null : partition.state;
+    }
+
+    /** Reports that a call or a transaction of this work has failed. See {@link #requireComplete()}. */
+    public void markIncomplete() {
+        for (Work each = work; each != null; each = each.outer) {
+            each.of.markIncomplete();
+        }
+    }
+
+    /**
+     * Throws if this message may have lost a call or a transaction to the end of its term. The listener can return normally all
+     * the same, because an error handler or another thread has hidden the failure.
+     */
+    public void requireComplete() {
+        if (work != null && work.of.isIncomplete()) {
+            throw new NotHolderException(
+                    work.of.term() + ": a transaction or a @LeaderOnly call has failed after the end of the term");
+        }
     }
 
     /** Begins a message or a call. {@link #exit()} must follow on the same thread. */
-    static void enter(Lease term) {
-        setWork(new Work(term, current().work));
+    static void enter(TermWork of, boolean late) {
+        setWork(new Work(of, late, current().work));
     }
 
     public static void exit() {
@@ -60,12 +110,13 @@ public final class LeaderContext {
         setWork(ended == null ? null : ended.outer);
     }
 
-    /** Wraps a task so that it is part of the current message or call, on any thread. */
+    /** Wraps a task so that it is part of the current message, call or work on a partition, on any thread. */
     public static Runnable propagate(Runnable task) {
-        Work work = current().work;
+        LeaderContext from = current();
         return () -> {
             LeaderContext outer = current();
-            new LeaderContext(work, outer.preparedTerm, outer.partition).run(task);
+            new LeaderContext(from.work, outer.preparedTerm, from.partition == null ? outer.partition : from.partition)
+                    .run(task);
         };
     }
 
@@ -76,7 +127,12 @@ public final class LeaderContext {
 
     public static void runOnPartition(Transactions.TermState partition, Runnable task) {
         LeaderContext outer = current();
-        new LeaderContext(outer.work, outer.preparedTerm, partition).run(task);
+        new LeaderContext(outer.work, outer.preparedTerm, new OnPartition(partition, false)).run(task);
+    }
+
+    public static void runPartitionStart(Transactions.TermState partition, Runnable begin) {
+        LeaderContext outer = current();
+        new LeaderContext(outer.work, outer.preparedTerm, new OnPartition(partition, true)).run(begin);
     }
 
     private void run(Runnable task) {
@@ -96,6 +152,9 @@ public final class LeaderContext {
 
     /** Leaves nothing behind on an idle thread, which may belong to a pool that outlives the application. */
     private void bind() {
+        if (isAtWork() != current().isAtWork()) {
+            WORKING_THREADS.addAndGet(isAtWork() ? 1 : -1);
+        }
         if (work == null && preparedTerm == null && partition == null) {
             CURRENT.remove();
         } else {

@@ -4,7 +4,10 @@ import io.leasehold.Lease;
 import io.leasehold.spring.JobStatus;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -17,11 +20,17 @@ public final class LeaseJobs {
 
         boolean isCancelled();
 
+        boolean hasUnwrittenRecord();
+
+        /** Repeats a failed write of the record. May block, and doesn't throw. */
+        void writeRecord(Lease term);
+
         JobStatus status();
     }
 
     private final Map<String, Entry> jobs = new ConcurrentSkipListMap<>();
-    private @Nullable Lease term;
+    private volatile Future<?> write = CompletableFuture.completedFuture(null);
+    private volatile @Nullable Lease term;
 
     /** Adds a job. The factory receives its name, with a number if another job has that name. */
     public synchronized <J extends Entry> J add(String name, Function<String, J> factory) {
@@ -39,8 +48,24 @@ public final class LeaseJobs {
     /** To be called once the calls of a term are admitted without delay, and with null when it ends. */
     public synchronized void onTerm(@Nullable Lease current) {
         term = current;
-        jobs.values().removeIf(Entry::isCancelled);
+        // Not at the end of a term: a shutdown cancels the jobs first, and their records may still be unwritten.
+        if (current != null) {
+            jobs.values().removeIf(Entry::isCancelled);
+        }
         jobs.values().forEach(job -> job.onTerm(current));
+    }
+
+    /** Writes the records that an outage has kept from being written. May block. */
+    public void writeRecords(Lease current) {
+        jobs.values().forEach(job -> job.writeRecord(current));
+    }
+
+    /** The same for the current term, on a worker. To be called periodically. */
+    public void writeRecordsOn(Executor workers) {
+        Lease current = term;
+        if (current != null && jobs.values().stream().anyMatch(Entry::hasUnwrittenRecord) && write.isDone()) {
+            write = CompletableFuture.runAsync(() -> writeRecords(current), workers);
+        }
     }
 
     /** Takes no lock, because the start of a term may be writing to the state. */

@@ -9,6 +9,7 @@ import io.awspring.cloud.sqs.listener.TaskExecutorAware;
 import io.awspring.cloud.sqs.listener.errorhandler.AsyncErrorHandler;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.ListenerOwner;
 import java.util.Collection;
 import java.util.Objects;
@@ -109,10 +110,12 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
                 return CompletableFuture.failedFuture(e);
             }
             try {
-                return container.awaitAsWell(call(handling).exceptionallyCompose(failure -> {
-                    container.refuseIfTermEnded(failure);
-                    return CompletableFuture.failedFuture(failure);
-                }));
+                return container.awaitAsWell(call(handling)
+                        .thenRun(LeaderContext.current()::requireComplete)
+                        .exceptionallyCompose(failure -> {
+                            container.refuseIfTermEnded(failure);
+                            return CompletableFuture.failedFuture(failure);
+                        }));
             } finally {
                 container.leave();
             }

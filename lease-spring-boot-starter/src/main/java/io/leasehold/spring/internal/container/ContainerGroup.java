@@ -52,7 +52,8 @@ public final class ContainerGroup {
         this.lease = lease;
         this.startAttempts = startAttempts;
         this.workers = workers;
-        this.admission = new Admission(name(), lease.keepsState());
+        this.admission = new Admission(
+                name(), lease.keepsState(), () -> containers.values().stream().anyMatch(ManagedContainer::hasMessages));
         this.progress = new GroupProgress(lease.settings().drainTimeout());
     }
 
@@ -220,8 +221,9 @@ public final class ContainerGroup {
     }
 
     private void awaitQuiet() {
-        admission.awaitCalls();
         containers.values().forEach(ManagedContainer::awaitQuiet);
+        // Last, because a message can leave calls behind.
+        admission.awaitCalls();
     }
 
     /** Warns once if the drain timeout has passed. Doesn't call the containers, which might block. */

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.LeaderContext;
 import java.lang.reflect.Modifier;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -36,8 +37,10 @@ public record ListenerGuard(ContainerAdapter container) implements MethodInterce
         }
         container.admit(call.getArguments());
         try {
-            return call.proceed();
-        } catch (Exception failure) {
+            Object result = call.proceed();
+            LeaderContext.current().requireComplete();
+            return result;
+        } catch (Throwable failure) {
             container.refuseIfTermEnded(failure, call.getArguments());
             throw failure;
         } finally {

@@ -105,7 +105,11 @@ final class ManagedContainer {
 
     /** Whether a stop or a message is unfinished. Doesn't call the container, which might block. */
     boolean isStopping() {
-        return !last.isDone() || container.gate().messages().count() > 0;
+        return !last.isDone() || hasMessages();
+    }
+
+    boolean hasMessages() {
+        return container.gate().messages().count() > 0;
     }
 
     private CompletableFuture<Void> stopNow() {

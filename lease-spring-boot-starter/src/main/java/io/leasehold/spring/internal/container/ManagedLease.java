@@ -183,6 +183,7 @@ public final class ManagedLease {
         withContextClassLoader(() -> {
             List<Throwable> failures = events.publish(new LeadershipLost(term.name(), term.epoch(), reason, held));
             group.awaitStopped();
+            group.admission().jobs().writeRecords(term);
             if (!failures.isEmpty()) {
                 IllegalStateException unconfirmed = new IllegalStateException(
                         "A listener of LeadershipLost failed, so the lease expires instead of being released");
@@ -253,6 +254,7 @@ public final class ManagedLease {
         if (context instanceof Lifecycle lifecycle && lifecycle.isRunning()) {
             contend();
         }
+        group.admission().jobs().writeRecordsOn(WORKERS);
     }
 
     private void warnOfShortPhase() {

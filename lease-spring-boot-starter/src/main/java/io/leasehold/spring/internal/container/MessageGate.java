@@ -13,16 +13,20 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 /** Admits and counts the messages of one container. Admits every message until the container joins a group. Thread-safe. */
 public final class MessageGate {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
+    /** The failure of the message that this thread is refusing. */
+    private static final ThreadLocal<@Nullable Throwable> FAILURE = new ThreadLocal<>();
+
     private final String name;
     private final InFlight messages = new InFlight();
     private final AtomicBoolean refusing = new AtomicBoolean();
-    private final ThreadLocal<@Nullable Boolean> readmitting = new ThreadLocal<>();
+
     private volatile @Nullable ContainerGroup group;
 
     public MessageGate(String name) {
@@ -48,7 +52,7 @@ public final class MessageGate {
         boolean begun = false;
         try {
             ContainerGroup current = group;
-            if (current != null && !current.admission().beginMessage(readmitting.get() == null)) {
+            if (current != null && !current.admission().beginMessage(FAILURE.get() == null)) {
                 refuse(current, containerRunning);
             }
             refusing.set(false);
@@ -61,19 +65,22 @@ public final class MessageGate {
     }
 
     /**
-     * Repeats the admission of a message that has failed on the lease or its state. This time a draining term refuses it too,
-     * because a state that was replaced or edited fails commits while the lease is still held.
+     * Refuses a message that has failed, if its term is ending. The exception can't tell whether that was the cause: a successor
+     * closes connections, and a shutdown interrupts threads. To be called while the message is still counted.
      *
      * @param admit calls {@link #enter}, and reports a refusal in the container's own way
      */
-    public void readmit(Runnable admit) {
-        readmitting.set(true);
-        try {
-            admit.run();
-        } finally {
-            readmitting.remove();
+    public void refuseIfTermEnded(Throwable failure, Runnable admit) {
+        ContainerGroup current = group;
+        if (current != null && current.admission().isEnding()) {
+            FAILURE.set(failure);
+            try {
+                admit.run();
+            } finally {
+                FAILURE.remove();
+            }
+            leave();
         }
-        leave();
     }
 
     public void leave() {
@@ -84,13 +91,20 @@ public final class MessageGate {
     }
 
     private void refuse(ContainerGroup current, BooleanSupplier containerRunning) {
+        Throwable failure = FAILURE.get();
+        // Without the exception's message, which may quote the contents.
+        String reason = failure == null
+                ? "Listener " + name + " received a message while this process does not hold the lease"
+                : "Listener " + name + " failed with "
+                        + NestedExceptionUtils.getMostSpecificCause(failure)
+                                .getClass()
+                                .getName() + " while its term was ending";
         if (refusing.compareAndSet(false, true)) {
-            LOG.warn("Listener {} received a message while this process does not hold the lease; it is refused", name);
+            LOG.warn("{}; {} is refused", reason, failure == null ? "it" : "the message");
         }
         current.messageRefused();
         // The broker redelivers a refused message at once and counts the attempts, so the container stops first.
         Waits.pollWhile(containerRunning, STOP_TIMEOUT);
-        throw new NotHolderException(
-                "Listener " + name + " received a message while this process does not hold the lease");
+        throw new NotHolderException(reason);
     }
 }

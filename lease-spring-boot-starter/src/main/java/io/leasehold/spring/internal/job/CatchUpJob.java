@@ -95,10 +95,20 @@ final class CatchUpJob implements LeaseJobs.Entry {
             return;
         }
         try {
-            task.run(new ScheduledRun(history, time, current));
+            task.run(new ScheduledRun(history, time, current, this::isCancelled));
         } finally {
             scheduleFrom(current, schedule.after(time, clock.instant()));
         }
+    }
+
+    @Override
+    public boolean hasUnwrittenRecord() {
+        return history.isUnwritten();
+    }
+
+    @Override
+    public void writeRecord(Lease current) {
+        history.storeAgain(current);
     }
 
     @Override

@@ -39,6 +39,10 @@ final class JobHistory {
     private @Nullable Lease term;
     private @Nullable JobRecord record;
     private @Nullable JobRecord inherited;
+
+    /** Whether the state lacks the record, because its write has failed. */
+    private volatile boolean unwritten;
+
     private boolean warned;
     private int running;
     private Instant runningUntil = Instant.MIN;
@@ -69,7 +73,10 @@ final class JobHistory {
      */
     synchronized JobRecord open(Lease current, Instant first) {
         if (record == null || !current.equals(term)) {
-            record = read(current, first);
+            JobRecord found = read(current, first);
+            // An outage can outlast the term whose record it has kept from being written.
+            unwritten &= record != null && record.isAheadOf(found);
+            record = unwritten ? Objects.requireNonNull(record) : found;
             inherited = record;
             term = current;
         }
@@ -118,9 +125,14 @@ final class JobHistory {
         return done;
     }
 
-    synchronized void begin(Instant time) {
-        running++;
-        runningUntil = following(time, clock.instant());
+    /** Waits for {@link #storeAgain}, which must not overwrite the record of this run. */
+    void begin(Instant time) {
+        synchronized (writing) {
+            synchronized (this) {
+                running++;
+                runningUntil = following(time, clock.instant());
+            }
+        }
     }
 
     /** Adds the completed run to the thread's transaction, and returns the record that commits with it. */
@@ -133,25 +145,43 @@ final class JobHistory {
         return state(current).commitWithTransaction(key, completed.format()) ? completed : null;
     }
 
+    /** Whether a record that was added to a transaction has committed. */
+    boolean hasCommitted(Lease current, @Nullable JobRecord joined) {
+        return joined != null && joined.format().equals(stored(current));
+    }
+
+    void notRepeated(Lease current, Instant time) {
+        LOG.warn(
+                "{}: the run of the job {} for {} has completed despite an exception, and isn't retried",
+                current,
+                name,
+                time);
+    }
+
     /**
      * Counts a run, and stores its record unless its transaction has done so. The transaction decides whether the run is
      * complete: it can commit despite an exception, and roll back without one.
+     *
+     * @return whether the run has succeeded
      */
-    void end(Lease current, Instant time, boolean threw, @Nullable JobRecord joined) {
-        boolean failed = threw;
+    boolean end(Lease current, Instant time, boolean threw, @Nullable JobRecord joined) {
+        // Stays true if the outcome of the transaction is unknown.
+        boolean failed = threw || joined != null;
         try {
-            failed = update(time, threw, joined, stored(current));
+            failed = update(time, threw, joined, hasCommitted(current, joined));
             store(current);
         } catch (RuntimeException e) {
             LOG.warn(
-                    "{}: the run of the job {} for {} can't be recorded, so the next leader may repeat it: {}",
+                    "{}: the run of the job {} for {} can't be recorded, so the next leader may repeat it{}: {}",
                     current,
                     name,
                     time,
+                    unwritten && current.isHeld() ? " unless a retry succeeds" : "",
                     Failures.describe(e));
         } finally {
             count(failed);
         }
+        return !failed;
     }
 
     private synchronized void count(boolean failed) {
@@ -161,24 +191,27 @@ final class JobHistory {
     }
 
     /** Returns whether the run has failed. */
-    private synchronized boolean update(
-            Instant time, boolean threw, @Nullable JobRecord joined, @Nullable String stored) {
+    private synchronized boolean update(Instant time, boolean threw, @Nullable JobRecord joined, boolean committed) {
+        boolean failed = threw || (joined != null && !committed);
         if (isOvertaken(time)) {
-            return threw;
+            return failed;
         }
-        if (joined != null && joined.format().equals(stored)) {
+        if (committed) {
             record = joined;
-            return threw;
+        } else {
+            record =
+                    failed ? Objects.requireNonNull(record).withFailure(time, clock.instant()) : completed(time, false);
         }
-        boolean failed = threw || joined != null;
-        record = failed ? Objects.requireNonNull(record).withFailure(time, clock.instant()) : completed(time, false);
         return failed;
     }
 
     private synchronized JobRecord completed(Instant time, boolean threw) {
         JobRecord before = Objects.requireNonNull(record);
         Instant now = clock.instant();
-        return isOvertaken(time) ? before : before.withCompletion(time, following(time, now), threw, now);
+        // An overtaken run changes only the time, which shows whether its transaction has committed.
+        return isOvertaken(time)
+                ? before.withSchedule(before.schedule(), before.next(), now)
+                : before.withCompletion(time, following(time, now), threw, now);
     }
 
     /** Asynchronous runs can overlap, and end in any order. */
@@ -200,9 +233,34 @@ final class JobHistory {
         synchronized (writing) {
             String text = format();
             if (!text.equals(stored(current))) {
+                // A run that has outlived its term may have lost some of its work.
+                unwritten = current.isHeld();
                 state(current).commitAlone(Map.of(key, text), Set.of());
             }
+            unwritten = false;
         }
+    }
+
+    boolean isUnwritten() {
+        return unwritten;
+    }
+
+    /** Repeats a failed write, unless a run is going to write the record. May block. */
+    void storeAgain(Lease current) {
+        synchronized (writing) {
+            if (unwritten && current.isHeld() && isIdleIn(current)) {
+                try {
+                    store(current);
+                    LOG.info("{}: the record of the job {} is written now", current, name);
+                } catch (RuntimeException e) {
+                    LOG.debug("{}: the record of the job {} still can't be written", current, name, e);
+                }
+            }
+        }
+    }
+
+    private synchronized boolean isIdleIn(Lease current) {
+        return running == 0 && current.equals(term);
     }
 
     private synchronized String format() {

@@ -59,6 +59,10 @@ record JobRecord(
         return completed != null && !time.isAfter(completed);
     }
 
+    boolean isAheadOf(JobRecord other) {
+        return completed != null && !other.hasCompleted(completed);
+    }
+
     JobRecord withSchedule(String changed, Instant first, Instant now) {
         return new JobRecord(changed, now, first, completed, last, failed);
     }

@@ -78,7 +78,7 @@ final class RegularJob implements LeaseJobs.Entry {
         }
         called.add(time);
         try {
-            task.run(new ScheduledRun(history, time, null));
+            task.run(new ScheduledRun(history, time, null, this::isCancelled));
         } finally {
             called.remove(time);
         }
@@ -113,6 +113,16 @@ final class RegularJob implements LeaseJobs.Entry {
     public boolean isCancelled() {
         ScheduledFuture<?> scheduled = future;
         return scheduled != null && scheduled.isCancelled();
+    }
+
+    @Override
+    public boolean hasUnwrittenRecord() {
+        return history.isUnwritten();
+    }
+
+    @Override
+    public void writeRecord(Lease current) {
+        history.storeAgain(current);
     }
 
     @Override

@@ -1,8 +1,11 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
+import io.leasehold.spring.internal.CutOff;
+import io.leasehold.spring.internal.EarlyRollback;
 import io.leasehold.spring.internal.ThreadTransaction;
 import java.time.Instant;
+import java.util.function.BooleanSupplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -18,14 +21,26 @@ public final class ScheduledRun {
     private final JobHistory history;
     private final Instant time;
     private final @Nullable Lease scheduledIn;
+    private final BooleanSupplier cancelled;
     private volatile @Nullable Lease begunIn;
+
+    /** The record in the transaction of the latest attempt. */
     private volatile @Nullable JobRecord joined;
 
-    /** @param scheduledIn the only term that may run it; null for any */
-    ScheduledRun(JobHistory history, Instant time, @Nullable Lease scheduledIn) {
+    /** Whether the method has returned in that transaction. */
+    private volatile boolean returned;
+
+    private volatile boolean succeeded;
+
+    /**
+     * @param scheduledIn the only term that may run it; null for any
+     * @param cancelled whether the job was cancelled, as it is when its application context closes
+     */
+    ScheduledRun(JobHistory history, Instant time, @Nullable Lease scheduledIn, BooleanSupplier cancelled) {
         this.history = history;
         this.time = time;
         this.scheduledIn = scheduledIn;
+        this.cancelled = cancelled;
     }
 
     /** Null if the application itself has called the method. */
@@ -43,27 +58,47 @@ public final class ScheduledRun {
         invocation.setUserAttribute(ATTRIBUTE, this);
     }
 
-    /** Whether the call has to be skipped. A retry within the term isn't, even if the attempt before it has committed. */
+    /** Whether the call has to be skipped. The retry of a failed attempt isn't, even if that attempt has committed. */
     public boolean isObsolete(Lease term) {
         return (scheduledIn != null && !scheduledIn.equals(term))
+                || hasSucceeded(term)
                 || (!term.equals(begunIn) && history.isDone(term, time));
+    }
+
+    /** Whether an earlier attempt has succeeded. It can have thrown all the same, in or after its commit. */
+    public boolean hasSucceeded(Lease term) {
+        succeeded |= returned && history.hasCommitted(term, joined);
+        if (succeeded) {
+            history.notRepeated(term, time);
+        }
+        return succeeded;
     }
 
     /** Runs one admitted attempt, outside the job's transaction. */
     public @Nullable Object attempt(Lease term, MethodInvocation invocation) throws Throwable {
         begunIn = term;
         joined = null;
+        returned = false;
         history.begin(time);
         TIME.set(time);
         boolean threw = true;
         try {
             Object result = invocation.proceed();
-            threw = false;
+            threw = !returned && wasInterrupted(term);
             return result;
         } finally {
             TIME.remove();
-            history.end(term, time, threw, joined);
+            succeeded = history.end(term, time, joined == null ? threw : !returned, joined) && history.isStored();
         }
+    }
+
+    /** Whether the job has stopped early because of a shutdown, and has restored the interrupt flag instead of throwing. */
+    private boolean wasInterrupted(Lease term) {
+        return Thread.currentThread().isInterrupted() && isCutOff(term);
+    }
+
+    private boolean isCutOff(Lease term) {
+        return term.isSurrendering() || cancelled.getAsBoolean();
     }
 
     /** The run would be recorded before its work is done. */
@@ -84,19 +119,35 @@ public final class ScheduledRun {
         if (!ThreadTransaction.isWriting()) {
             return invocation.proceed();
         }
+        joined = null;
+        returned = false;
+        EarlyRollback.detectInMethod();
         Object result;
         try {
             result = invocation.proceed();
         } catch (Throwable failure) {
-            // By default, a checked exception doesn't roll the transaction back.
             try {
-                joined = history.joinTransaction(term, time, true);
+                endFailedTransaction(term);
             } catch (RuntimeException e) {
                 failure.addSuppressed(e);
             }
             throw failure;
         }
-        joined = history.joinTransaction(term, time, false);
+        if (wasInterrupted(term)) {
+            CutOff.rollBack(term);
+        } else {
+            joined = history.joinTransaction(term, time, false);
+            returned = true;
+        }
         return result;
+    }
+
+    /** By default, a checked exception doesn't roll the transaction back. */
+    private void endFailedTransaction(Lease term) {
+        if (isCutOff(term)) {
+            CutOff.rollBack(term);
+        } else {
+            joined = history.joinTransaction(term, time, true);
+        }
     }
 }

@@ -4,7 +4,10 @@ import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.Admission.Caller;
+import io.leasehold.spring.internal.CutOff;
 import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.spring.internal.job.ScheduledRun;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -16,6 +19,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
+import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
@@ -27,12 +31,18 @@ import org.springframework.core.annotation.AnnotationUtils;
  * or repeat the call, so a second check follows the last advice. Thread-safe.
  */
 public final class LeaderOnlyAdvice {
+    /** An attribute of an invocation: the result of {@link Admission#queueCall()}. */
+    private static final String QUEUED = LeaderOnlyAdvice.class.getName() + ".queued";
+
     private final LeaderOnlyRegistry registry;
     private final LeaseResolver leases;
     private final SkippedCallWarnings warnings = new SkippedCallWarnings();
     private final Advisor lastCheck = new DefaultPointcutAdvisor(
             new Methods(method -> method.isAdvised() || (method.annotation() != null && method.isListener())),
             (MethodInterceptor) this::checkAgain);
+
+    private final Advisor beforeQueue = new DefaultPointcutAdvisor(
+            new Methods(method -> method.isAdvised() && method.isAsync()), (MethodInterceptor) this::queue);
 
     public LeaderOnlyAdvice(LeaderOnlyRegistry registry, LeaseResolver leases) {
         this.registry = registry;
@@ -53,8 +63,20 @@ public final class LeaderOnlyAdvice {
         }
     }
 
+    /** Adds the advice that has to come first or last. To be called once all post-processors have seen the bean. */
+    public void complete(Object bean) {
+        addLastCheck(bean);
+        if (bean instanceof Advised proxy
+                && !proxy.isFrozen()
+                && proxy.indexOf(beforeQueue) < 0
+                && AopUtils.canApply(beforeQueue, AopUtils.getTargetClass(bean))
+                && isGuarded(bean)) {
+            proxy.addAdvisor(0, beforeQueue);
+        }
+    }
+
     /** Whether the post-processor of any context has advised the bean. */
-    static boolean isGuarded(@Nullable Object bean) {
+    public static boolean isGuarded(@Nullable Object bean) {
         return bean instanceof Advised proxy && Stream.of(proxy.getAdvisors()).anyMatch(LeaderOnlyAdvice::isOwn);
     }
 
@@ -62,20 +84,33 @@ public final class LeaderOnlyAdvice {
         return advisor instanceof DefaultPointcutAdvisor own && own.getPointcut() instanceof Methods;
     }
 
+    /** Runs before {@code @Async}. The calling work may be acknowledged before the call begins. */
+    private @Nullable Object queue(MethodInvocation invocation) throws Throwable {
+        LeaderContext caller = LeaderContext.current();
+        if (!caller.isAtWork() || caller.isLate() || !(invocation instanceof ProxyMethodInvocation call)) {
+            return invocation.proceed();
+        }
+        LeaderOnlyMethod annotated = methodOf(invocation);
+        Runnable dequeue = leases.resolve(annotated).queueCall();
+        if (dequeue == null) {
+            throw notHeld(annotated);
+        }
+        call.setUserAttribute(QUEUED, dequeue);
+        try {
+            return call.proceed();
+        } catch (Throwable rejected) {
+            dequeue.run();
+            throw rejected;
+        }
+    }
+
     private @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LeaderOnlyMethod annotated = methodOf(invocation);
         Admission admission = leases.resolve(annotated);
-        if (LeaderContext.current().admittedTerm() != null || registry.handlesMessages(annotated)) {
-            // After a skipped call, the caller would acknowledge or commit work that wasn't done.
-            if (!admission.beginRequiredCall()) {
-                throw notHeld(annotated);
-            }
-        } else if (!admission.beginCall()) {
-            annotated.requireSkippable();
-            warnings.skipped(annotated, admission);
+        ScheduledRun run = ScheduledRun.of(invocation);
+        if (!begin(invocation, annotated, admission)) {
             return skip(invocation);
         }
-        ScheduledRun run = ScheduledRun.of(invocation);
         if (run == null) {
             return proceed(invocation, admission);
         }
@@ -87,6 +122,38 @@ public final class LeaderOnlyAdvice {
         }
     }
 
+    /** Returns false if the call is skipped. A call of other work throws instead, or that work would be acknowledged without it. */
+    private boolean begin(MethodInvocation invocation, LeaderOnlyMethod annotated, Admission admission) {
+        Runnable dequeue =
+                invocation instanceof ProxyMethodInvocation call ? (Runnable) call.getUserAttribute(QUEUED) : null;
+        Caller caller = dequeue == null ? callerOf(invocation, annotated, admission) : Caller.QUEUE;
+        try {
+            if (admission.beginCall(caller)) {
+                return true;
+            }
+        } finally {
+            if (dequeue != null) {
+                dequeue.run();
+            }
+        }
+        if (caller == Caller.WORK
+                || caller == Caller.QUEUE
+                || LeaderContext.current().isAtWork()) {
+            throw notHeld(annotated);
+        }
+        admission.countSkippedCall();
+        annotated.requireSkippable();
+        warnings.skipped(annotated, admission, caller);
+        return false;
+    }
+
+    private Caller callerOf(MethodInvocation invocation, LeaderOnlyMethod annotated, Admission admission) {
+        if (LeaderContext.current().worksFor(admission.leaseName()) || registry.handlesMessages(annotated)) {
+            return Caller.WORK;
+        }
+        return ScheduledRun.of(invocation) == null ? Caller.UNKNOWN : Caller.SCHEDULER;
+    }
+
     private static @Nullable Object skip(MethodInvocation invocation) {
         return invocation.getMethod().getReturnType() == Optional.class ? Optional.empty() : null;
     }
@@ -96,7 +163,10 @@ public final class LeaderOnlyAdvice {
         Lease term = LeaderContext.current().admittedTerm();
         ScheduledRun run = ScheduledRun.of(invocation);
         if (term != null && term.isHeld()) {
-            return run == null ? invocation.proceed() : run.invokeMethod(term, invocation);
+            if (run == null) {
+                return invokeMethod(term, invocation);
+            }
+            return run.hasSucceeded(term) ? skip(invocation) : run.invokeMethod(term, invocation);
         }
         LeaderOnlyMethod annotated = methodOf(invocation);
         if (term == null && annotated.isListener()) {
@@ -105,13 +175,29 @@ public final class LeaderOnlyAdvice {
         }
         // Without a term, an advice has moved the call to another thread.
         Admission admission = leases.resolve(annotated);
-        if (term != null || !admission.beginRequiredCall()) {
+        if (term != null || !admission.beginCall(Caller.WORK)) {
             throw notHeld(annotated);
         }
         if (run != null) {
             run.warnOfOtherThread();
         }
         return proceed(invocation, admission);
+    }
+
+    /** A message that fails while its term is ending is delivered again, so no part of it may commit. */
+    private @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
+        try {
+            return invocation.proceed();
+        } catch (Throwable failure) {
+            if (term.isSurrendering() && ThreadTransaction.isWriting() && receivesMessages(methodOf(invocation))) {
+                CutOff.rollBack(term);
+            }
+            throw failure;
+        }
+    }
+
+    private boolean receivesMessages(LeaderOnlyMethod method) {
+        return method.isListener() || registry.handlesMessages(method);
     }
 
     private static @Nullable Object proceed(MethodInvocation begun, Admission admission) throws Throwable {
@@ -123,6 +209,7 @@ public final class LeaderOnlyAdvice {
     }
 
     private NotHolderException notHeld(LeaderOnlyMethod method) {
+        LeaderContext.current().markIncomplete();
         return new NotHolderException(
                 "The @LeaderOnly method " + method + " was called while this process does not hold the lease '"
                         + leases.resolve(method).leaseName() + "'");

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.LeaderContext;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,9 +26,17 @@ final class SkippedCallWarnings {
             "org.springframework.pulsar.listener.");
 
     private final Set<LeaderOnlyMethod> warnedOfStart = ConcurrentHashMap.newKeySet();
+    private final Set<LeaderOnlyMethod> warnedOfWork = ConcurrentHashMap.newKeySet();
     private final Set<LeaderOnlyMethod> warnedOfListener = ConcurrentHashMap.newKeySet();
 
-    void skipped(LeaderOnlyMethod method, Admission admission) {
+    void skipped(LeaderOnlyMethod method, Admission admission, Admission.Caller caller) {
+        if (caller == Admission.Caller.UNKNOWN && LeaderContext.isAnyAtWork() && warnedOfWork.add(method)) {
+            LOG.warn(
+                    "A call of the @LeaderOnly method {} is skipped while other threads work for a lease or a partition. If"
+                            + " that work has passed the call to this thread, the call is lost. Wrap the task with"
+                            + " ListenerContainer.partOfWork, so that the call throws instead",
+                    method);
+        }
         if (!admission.hasApplicationStarted() && warnedOfStart.add(method)) {
             LOG.warn(
                     "The @LeaderOnly method {} was skipped, because the application hasn't joined the election yet. A call"

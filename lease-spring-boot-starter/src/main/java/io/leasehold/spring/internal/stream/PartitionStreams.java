@@ -22,12 +22,13 @@ final class PartitionStreams implements Partitions.Handler {
 
     @Override
     public void begin(Partition partition) {
-        application.begin(partition);
+        Transactions.TermState state = (Transactions.TermState) partition.state();
+        LeaderContext.runPartitionStart(state, () -> application.begin(partition));
         StreamOwner owner = new StreamOwner(
                 partition.state(),
                 partition.number(),
                 partition::isEnding,
-                event -> LeaderContext.runOnPartition((Transactions.TermState) partition.state(), event),
+                event -> LeaderContext.runOnPartition(state, event),
                 partition::giveUp);
         for (StreamBean stream : streams.get()) {
             running.computeIfAbsent(partition, begun -> new ConcurrentHashMap<>())

@@ -15,7 +15,9 @@ import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
 import io.leasehold.spring.LeaderLifecycleTest;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.Admission.Caller;
 import io.leasehold.state.StateFenceException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -46,10 +48,10 @@ class AdmissionTest {
 
     @Test
     void nothingIsLetInBeforeTheWorkOfATermBegins() {
-        assertThat(listeners.admission().beginCall()).isFalse();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN)).isFalse();
 
         listeners.beginTerm(lease.current().orElseThrow());
-        assertThat(listeners.admission().beginCall()).isTrue();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN)).isTrue();
         listeners.admission().endCall();
     }
 
@@ -77,16 +79,16 @@ class AdmissionTest {
 
         container.enter();
         draining.stepDown();
-        assertThat(followers.admission().beginRequiredCall()).isTrue();
+        assertThat(followers.admission().beginCall(Caller.WORK)).isTrue();
         followers.admission().endCall();
         container.leave();
-        assertThat(followers.admission().beginCall()).isFalse();
+        assertThat(followers.admission().beginCall(Caller.UNKNOWN)).isFalse();
         stopped.countDown();
         draining.close();
     }
 
     @Test
-    void aMessageThatFailsOnTheStateOfADrainingTermIsRefused() {
+    void aMessageThatFailsInADrainingTermIsRefused() {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
         try (LeaderLease draining = new LeaderLease(
                 LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build(), MemoryStores.lease(), null)) {
@@ -113,11 +115,14 @@ class AdmissionTest {
                 // In a healthy term, the exception is from another lease and goes to the error handler.
                 container.refuseIfTermEnded(edited);
                 draining.stepDown();
-                container.refuseIfTermEnded(new IllegalStateException("an ordinary failure"));
                 assertThat(group.status().refusedMessages()).isZero();
 
                 assertThatThrownBy(() -> container.refuseIfTermEnded(edited)).isInstanceOf(NotHolderException.class);
-                assertThat(group.status().refusedMessages()).isOne();
+                assertThatThrownBy(() -> container.refuseIfTermEnded(new SQLException("Connection closed: secret")))
+                        .isInstanceOf(NotHolderException.class)
+                        .hasMessageContaining("SQLException")
+                        .hasMessageNotContaining("secret");
+                assertThat(group.status().refusedMessages()).isEqualTo(2);
             } finally {
                 container.gate().leave();
                 stopped.complete(null);
@@ -150,7 +155,7 @@ class AdmissionTest {
         listeners.awaitStopped();
 
         assertThat(term.isSurrendering()).isFalse();
-        assertThat(listeners.admission().beginCall()).isFalse();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN)).isFalse();
         assertThat(listeners.status().inFlight()).isZero();
     }
 }
