@@ -1,7 +1,11 @@
 package io.leasehold.spring;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Reads a source that can resume from a position, such as an event feed or a change stream. Every bean of this type runs on the
@@ -18,7 +22,7 @@ import java.util.concurrent.CancellationException;
  * }
  * }</pre>
  *
- * <p>Guaranteed: no event is skipped, and the lease is released only after the running event. If the state is in the database of
+ * <p>Guaranteed: no event is skipped unless the application sets it aside, and the lease is released only after the running event. If the state is in the database of
  * the application's transaction manager, an event's work in that database commits exactly once. Not guaranteed: that other work
  * is done only once, or that code outside {@link Reading#handle} stops with the term.
  *
@@ -74,6 +78,38 @@ public interface LeaderStream {
          * @throws IllegalStateException if this thread is already in a transaction or an event
          */
         void handle(String position, Runnable work);
+
+        /**
+         * Handles one event or a batch, and lets the application set aside an event that fails. The events run in one
+         * transaction, as in {@link #handle(String, Runnable)}. If that rolls back, each event runs again in a transaction of
+         * its own, so work outside the transaction can be repeated.
+         *
+         * <p>If an event fails alone, {@code setAside} is called after the rollback, in a new transaction that also commits the
+         * event's position. It can store the event, or throw to have it read again. It isn't called for an {@link Error}, for a
+         * failure of the lease or its state, or once the term is ending. Those failures end this reading.
+         *
+         * <p>The default implementation is for test doubles. It knows no transactions, and handles the events one by one.
+         *
+         * @param <E> the type of the events
+         * @param events in the order of the source; may be empty
+         * @param position returns where to continue after an event
+         * @param work the work of one event
+         * @param setAside receives an event that has failed, and its exception
+         * @throws CancellationException if this reading has ended; the events after the committed position are read again
+         * @throws IllegalStateException if this thread is already in a transaction or an event
+         */
+        default <E> void handle(
+                List<E> events, Function<E, String> position, Consumer<E> work, BiConsumer<E, Exception> setAside) {
+            for (E event : events) {
+                handle(position.apply(event), () -> {
+                    try {
+                        work.accept(event);
+                    } catch (RuntimeException failure) {
+                        setAside.accept(event, failure);
+                    }
+                });
+            }
+        }
 
         /**
          * Reports a keep-alive that moves the position, and commits the position if it has changed. All events before that

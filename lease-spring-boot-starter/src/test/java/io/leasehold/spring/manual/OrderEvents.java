@@ -30,7 +30,9 @@ class OrderEvents implements LeaderStream {
 
     @Override
     public void read(Reading reading) throws Exception {
-        String id = reading.position().orElse("");
+        String[] kept = reading.position().orElse("").split("\n", 2);
+        if (kept.length == 2) reading.handle(kept[0], () -> orders.process(kept[1]));
+        String id = kept[0];
         List<String> data = new ArrayList<>();
         for (Iterator<String> lines = connect(reading, id); lines.hasNext(); ) {
             String line = lines.next();
@@ -40,10 +42,16 @@ class OrderEvents implements LeaderStream {
             else if (field[0].equals("data")) data.add(field[1]);
             else if (line.isEmpty() && data.isEmpty()) reading.keepAlive(id);
             else if (line.isEmpty()) {
-                reading.handle(id, () -> orders.process(String.join("\n", data)));
+                handle(reading, id, String.join("\n", data));
                 data.clear();
             }
         }
+    }
+
+    private void handle(Reading reading, String id, String order) {
+        // The first event can't be requested again, so the position keeps it until it is handled.
+        if (reading.position().orElse("").isEmpty() && !id.isEmpty()) reading.keepAlive(id + "\n" + order);
+        reading.handle(id, () -> orders.process(order));
     }
 
     private Iterator<String> connect(Reading reading, String id) throws Exception {
@@ -55,6 +63,7 @@ class OrderEvents implements LeaderStream {
         if (response.statusCode() != 200 || !type.startsWith("text/event-stream")) {
             throw new IOException("The feed answered with " + response.statusCode() + " " + type);
         }
+        reading.keepAlive();
         return new BufferedReader(new InputStreamReader(body, UTF_8))
                 .lines()
                 .map(line -> line.startsWith("\uFEFF") ? line.substring(1) : line) // byte order mark

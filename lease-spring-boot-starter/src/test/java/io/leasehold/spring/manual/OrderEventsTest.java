@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.manual.EventServer.Client;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -67,6 +69,50 @@ class OrderEventsTest {
                 assertThat(stored(first))
                         .containsExactly("order 1", "order 2", "order 3", "order 4", "order 5", "order 6", "order 7");
             });
+        });
+    }
+
+    /** Without an id in the request, this server begins at its newest event. */
+    @Test
+    void aFirstEventThatFailsLosesNothing() {
+        AtomicInteger failures = new AtomicInteger(2);
+        StoredOrders.instances()
+                .withBean(
+                        "failing",
+                        OrderService.class,
+                        () -> order -> {
+                            if (failures.getAndDecrement() > 0) {
+                                throw new IllegalStateException("The event has failed");
+                            }
+                            recording.calls.add(order);
+                        },
+                        definition -> definition.setPrimary(true))
+                .withPropertyValues("orders.feed=" + server.uri())
+                .withUserConfiguration(OrderEvents.class)
+                .run(leader -> {
+                    try (Client first = server.accept()) {
+                        first.answerInChunks().send("id: 1\ndata: order\ndata: 1\n\n" + event(2) + event(3));
+                        assertThat(first.isClosedByClient()).isTrue();
+                    }
+                    try (Client again = acceptAfter(1)) {
+                        again.answer(200, EVENT_STREAM).send(event(2) + event(3));
+                    }
+                    acceptAfter(3).close();
+                    assertThat(recording.calls).containsExactly("order\n1", "order 2", "order 3");
+                });
+    }
+
+    @Test
+    void aFeedThatEndsEachIdleResponseHasNotFailed() {
+        application().run(leader -> {
+            for (int response = 0; response < 5; response++) {
+                server.accept().answer(200, EVENT_STREAM).close();
+            }
+            LeaderLifecycle lifecycle = leader.getBean(LeaderLifecycle.class);
+            assertThat(lifecycle.listeners().startFailures()).isZero();
+            try (Client sixth = server.accept()) {
+                assertThat(lifecycle.lease().requireEpoch()).isOne();
+            }
         });
     }
 
@@ -193,13 +239,15 @@ class OrderEventsTest {
         return read(body, Integer.MAX_VALUE);
     }
 
-    /** Returns what the recipe does with the first bytes of a body. */
+    /** Returns what the recipe does with the first bytes of a body, after it has reported the response as a keep-alive. */
     private List<String> read(String body, int bytes) throws Exception {
         FutureTask<List<String>> reading = beginReading();
         try (Client client = acceptAfter(5)) {
             client.answer(200, EVENT_STREAM).send(body, bytes);
         }
-        return reading.get();
+        List<String> calls = reading.get();
+        assertThat(calls.remove(0)).isEqualTo("alive");
+        return calls;
     }
 
     private FutureTask<List<String>> beginReading() {

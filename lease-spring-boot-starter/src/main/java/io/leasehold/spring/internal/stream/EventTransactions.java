@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.internal.state.TransactionalState;
+import io.leasehold.spring.internal.EarlyRollback;
 import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.state.LeaderState;
 import io.leasehold.store.LeaseConfigurationException;
@@ -50,6 +51,7 @@ interface EventTransactions {
         @Override
         public void execute(Runnable work, LeaderState state, String key, String position) {
             Boolean joined = template.execute(transaction -> {
+                EarlyRollback.detectIn(transaction);
                 work.run();
                 if (transaction.isRollbackOnly()) {
                     // Spring would roll back without an exception, and the next event would move the position.

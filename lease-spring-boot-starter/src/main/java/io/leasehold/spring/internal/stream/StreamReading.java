@@ -6,15 +6,20 @@ import io.leasehold.spring.internal.ThreadTransaction;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 /** One call of {@link LeaderStream#read}, on a thread of its own. Once it has ended, it commits nothing more. Thread-safe. */
 final class StreamReading implements LeaderStream.Reading {
@@ -114,16 +119,40 @@ final class StreamReading implements LeaderStream.Reading {
 
     @Override
     public void handle(String position, Runnable work) {
+        runEvent(() -> commit(position, work));
+    }
+
+    @Override
+    public <E> void handle(
+            List<E> events, Function<E, String> position, Consumer<E> work, BiConsumer<E, Exception> setAside) {
         runEvent(() -> {
-            Objects.requireNonNull(position, "The event has no position");
-            owner.admit().accept(() -> bean.transactions.execute(work, owner.state(), key, position));
-            // Spring only logs an exception of a write that follows the transaction.
-            if (!position().equals(Optional.of(position))) {
-                throw new IllegalStateException("The position of the event wasn't committed");
+            List<E> batch = List.copyOf(events);
+            if (!batch.isEmpty()) {
+                new EventBatch<>(this, position, work, setAside).handle(batch);
             }
-            bean.handled.increment();
-            moved = true;
         });
+    }
+
+    /** Runs one transaction of the current event or batch. */
+    void commit(String position, Runnable work) {
+        Objects.requireNonNull(position, "The event has no position");
+        requireOpen();
+        owner.admit().accept(() -> bean.transactions.execute(work, owner.state(), key, position));
+        // A write that follows the transaction throws no exception.
+        if (!position().equals(Optional.of(position))) {
+            throw new IllegalStateException("The position of the event wasn't committed");
+        }
+        bean.handled.increment();
+        moved = true;
+        markActive();
+    }
+
+    /** Omits the exception's message, which may quote the event. */
+    void logSetAside(Exception failure) {
+        LOG.warn(
+                "{}: the application has set aside an event that failed with {}",
+                description,
+                NestedExceptionUtils.getMostSpecificCause(failure).getClass().getName());
     }
 
     @Override
@@ -188,8 +217,12 @@ final class StreamReading implements LeaderStream.Reading {
         }
     }
 
+    boolean isEnding() {
+        return ending != null || owner.ending().getAsBoolean();
+    }
+
     private void requireOpen() {
-        if (ending != null || owner.ending().getAsBoolean()) {
+        if (isEnding()) {
             end(End.STOPPED, null);
             throw ended();
         }

@@ -1,0 +1,66 @@
+package io.leasehold.spring.internal.stream;
+
+import io.leasehold.NotHolderException;
+import io.leasehold.spring.internal.Causes;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.state.StateStoreException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Events that commit together if they can, and otherwise one by one. An event that fails alone is set aside after its rollback.
+ *
+ * @param reading has admitted this batch, and handles no other event meanwhile
+ */
+record EventBatch<E>(
+        StreamReading reading, Function<E, String> position, Consumer<E> work, BiConsumer<E, Exception> setAside) {
+
+    void handle(List<E> events) {
+        E last = events.get(events.size() - 1);
+        String next = Objects.requireNonNull(position.apply(last), "The event has no position");
+        Exception failure = attempt(next, () -> events.forEach(work));
+        if (failure == null) {
+            return;
+        }
+        if (events.size() == 1) {
+            reading.commit(next, () -> setAside.accept(last, failure));
+            reading.logSetAside(failure);
+        } else {
+            events.forEach(event -> handle(List.of(event)));
+        }
+    }
+
+    /** Returns the failure of work that has rolled back. Throws if the events aren't the cause, or have committed all the same. */
+    private @Nullable Exception attempt(String next, Runnable all) {
+        Optional<String> before = reading.position();
+        AtomicBoolean begun = new AtomicBoolean();
+        try {
+            reading.commit(next, () -> {
+                begun.set(true);
+                all.run();
+            });
+            return null;
+        } catch (Exception failure) {
+            if (!begun.get()
+                    || reading.isEnding()
+                    || isOfLease(failure)
+                    || !reading.position().equals(before)) {
+                throw failure;
+            }
+            return failure;
+        }
+    }
+
+    /** The state or another lease has failed, while this term goes on. */
+    private static boolean isOfLease(Exception failure) {
+        return Stream.of(NotHolderException.class, StateFenceException.class, StateStoreException.class)
+                .anyMatch(type -> Causes.include(failure, type));
+    }
+}
