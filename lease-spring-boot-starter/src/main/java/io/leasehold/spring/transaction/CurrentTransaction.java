@@ -1,57 +1,97 @@
 package io.leasehold.spring.transaction;
 
-import java.util.ArrayList;
+import io.leasehold.state.Transactions;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * A Spring transaction that {@link TransactionListener} observes, and the states that have joined it. It is bound to its thread
- * until it completes, except while it is suspended.
+ * One Spring transaction of this thread, and the states that have joined it. It passes the transaction's callbacks on to them.
+ * {@link TransactionStack} has the transactions around it.
  */
 final class CurrentTransaction implements TransactionSynchronization, Ordered {
-    /** The manager's transaction object. */
-    private final Object transaction;
 
-    private final List<JoinedCommit> commits = new ArrayList<>();
-    private boolean completed;
+    private enum Phase {
+        OPEN,
+        /** The states are written, and the manager commits. */
+        COMMITTING,
+        /** It has committed or rolled back, and the application's callbacks run. */
+        ENDED
+    }
 
-    private CurrentTransaction(Object transaction) {
+    /** The manager's transaction object. Null if its begin went unnoticed, as with a manager that isn't a bean. */
+    private final @Nullable Object transaction;
+
+    private final @Nullable CurrentTransaction enclosing;
+    private final Map<Transactions.TermState, JoinedCommit> commits = new HashMap<>();
+    private volatile Phase phase = Phase.OPEN;
+    private boolean suspended;
+    private boolean scopeSucceeded;
+    private boolean outcomeUnknown;
+
+    CurrentTransaction(@Nullable Object transaction, @Nullable CurrentTransaction enclosing) {
         this.transaction = transaction;
+        this.enclosing = enclosing;
     }
 
-    /** Called as soon as the transaction has begun, by each application context that shares its manager. */
-    static void beginOnce(Object transaction) {
-        CurrentTransaction current = get();
-        if (current != null && current.transaction == transaction) {
-            return;
-        }
-        CurrentTransaction begun = new CurrentTransaction(transaction);
-        TransactionSynchronizationManager.unbindResourceIfPossible(CurrentTransaction.class);
-        begun.bind();
-        TransactionSynchronizationManager.registerSynchronization(begun);
+    @Nullable
+    Object transaction() {
+        return transaction;
     }
 
-    /** Null if there is no transaction, or it has completed. */
-    static @Nullable CurrentTransaction get() {
-        return (CurrentTransaction) TransactionSynchronizationManager.getResource(CurrentTransaction.class);
-    }
-
-    void add(JoinedCommit commit) {
-        commits.add(commit);
+    /** A transaction of another manager that stays open around this one, and so may have rows of the same work. */
+    @Nullable
+    CurrentTransaction enclosing() {
+        return enclosing;
     }
 
     boolean isJta() {
         return transaction instanceof JtaTransactionObject;
     }
 
-    Object transaction() {
-        return transaction;
+    boolean isOrm() {
+        return transaction != null && transaction.getClass().getName().startsWith("org.springframework.orm.");
+    }
+
+    boolean hasEnded() {
+        return phase == Phase.ENDED;
+    }
+
+    boolean isOutcomeUnknown() {
+        return outcomeUnknown;
+    }
+
+    /** Whether Spring has suspended its callbacks. Another manager does that too, and leaves the transaction itself open. */
+    boolean isSuspended() {
+        return suspended;
+    }
+
+    /** Joins the state to this transaction, unless it has already joined. */
+    JoinedCommit join(Transactions.TermState state, Fencing fencing) {
+        JoinedCommit commit = commits.get(state);
+        if (commit == null) {
+            commit = new JoinedCommit(state, fencing, this);
+            commits.put(state, commit);
+            // Otherwise the thread's connections may be those of an inner transaction.
+            if (!suspended) {
+                commit.begin();
+            }
+        }
+        return commit;
+    }
+
+    /** The state as this transaction sees it. */
+    Map<String, String> entries(Transactions.TermState state) {
+        Map<String, String> before = enclosing == null ? state.acknowledged() : enclosing.entries(state);
+        JoinedCommit commit = commits.get(state);
+        return commit == null ? before : commit.changes().appliedTo(before);
     }
 
     /**
@@ -59,27 +99,27 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
      * state's lock. JPA is flushed first, since a flush may fail or wait. Other managers would only repeat the callbacks.
      */
     void beforeCommit(DefaultTransactionStatus status) {
-        if (!commits.isEmpty()) {
-            if (isJta() || transaction.getClass().getName().startsWith("org.springframework.orm.")) {
+        // Each context that shares the manager calls this.
+        if (phase == Phase.OPEN) {
+            phase = Phase.COMMITTING;
+            if (isOrm() && !commits.isEmpty()) {
                 status.flush();
             }
-            // Partitions without records share a row. Writes go before fences, because upgrading a shared lock can
-            // deadlock. So can transactions that lock several states in different orders.
-            commits.sort(Comparator.comparing(JoinedCommit::isOnlyFence).thenComparing(JoinedCommit::stateName));
-            commits.forEach(JoinedCommit::write);
-            // Each context that shares the manager calls this.
-            commits.clear();
+            write();
         }
     }
 
-    private void bind() {
-        TransactionSynchronizationManager.bindResource(CurrentTransaction.class, this);
+    /**
+     * Partitions without records share a row. Writes go before fences, because upgrading a shared lock can deadlock. So can
+     * transactions that lock several states in different orders.
+     */
+    private void write() {
+        commits.values().stream()
+                .sorted(Comparator.comparing(JoinedCommit::isOnlyFence).thenComparing(JoinedCommit::stateName))
+                .forEachOrdered(JoinedCommit::write);
     }
 
-    private static void unbind() {
-        TransactionSynchronizationManager.unbindResourceIfPossible(CurrentTransaction.class);
-    }
-
+    /** Completes before the application's synchronizations, so that they read the new state. */
     @Override
     public int getOrder() {
         return Ordered.HIGHEST_PRECEDENCE;
@@ -87,19 +127,66 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     @Override
     public void suspend() {
-        unbind();
+        suspended = true;
     }
 
     @Override
     public void resume() {
-        if (!completed) {
-            bind();
+        suspended = false;
+    }
+
+    @Override
+    public void savepoint(Object savepoint) {
+        commits.values().forEach(commit -> commit.changes().savepoint(savepoint));
+    }
+
+    @Override
+    public void savepointRollback(Object savepoint) {
+        commits.values().forEach(commit -> commit.changes().rollBackTo(savepoint));
+    }
+
+    @Override
+    public void beforeCommit(boolean readOnly) {
+        if (transaction == null) {
+            write();
+        } else if (transaction instanceof JtaTransactionObject jta && !commits.isEmpty() && !jta.isRollbackOnly()) {
+            // With JTA, Spring closes the EntityManager before the states are written.
+            TransactionSynchronizationUtils.triggerFlush();
         }
     }
 
     @Override
+    public void beforeCompletion() {
+        commits.values().forEach(JoinedCommit::beforeCompletion);
+    }
+
+    /** Spring also calls this at the end of a scope that has only joined a transaction which went unnoticed. */
+    @Override
+    public void afterCommit() {
+        scopeSucceeded = true;
+        if (transaction != null) {
+            end(STATUS_COMMITTED);
+        }
+    }
+
+    /** A scope that has only joined the enclosing transaction ends with an unknown status, and leaves the outcome to that one. */
+    @Override
     public void afterCompletion(int status) {
-        completed = true;
-        unbind();
+        boolean isAnnounced = phase != Phase.OPEN || status != STATUS_UNKNOWN;
+        end(status == STATUS_UNKNOWN && scopeSucceeded && enclosing != null ? STATUS_COMMITTED : status);
+        if (transaction == null || !isAnnounced) {
+            // No manager will report the end of the callbacks.
+            TransactionStack.remove(this);
+        }
+    }
+
+    private void end(int status) {
+        if (phase != Phase.ENDED) {
+            phase = Phase.ENDED;
+            outcomeUnknown = status == STATUS_UNKNOWN;
+            List<JoinedCommit> joined = List.copyOf(commits.values());
+            commits.clear();
+            joined.forEach(commit -> commit.complete(status == STATUS_COMMITTED));
+        }
     }
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -38,46 +39,52 @@ final class Fencing implements FencingStatus {
         this.tagging = tagging;
     }
 
-    /** Null if the transaction can't include the state. */
-    Transactions.@Nullable Enlistment enlist(@Nullable CurrentTransaction current, Transactions.TermState state) {
-        Object session = current == null ? null : MongoSessions.sessionOf(current.transaction());
+    /**
+     * Null if the transaction can't include the state.
+     *
+     * @param transaction the manager's transaction object; null if its begin went unnoticed
+     */
+    Transactions.@Nullable Enlistment enlist(@Nullable Object transaction, Transactions.TermState state) {
+        Object session = transaction == null ? null : MongoSessions.sessionOf(transaction);
         if (session != null) {
             Transactions.Enlistment enlistment = state.enlist(session);
             record(enlistment == null ? NotFenced.OTHER_CLIENT : null);
             return enlistment;
         }
-        TransactionConnection found = connection(current, state.database(), state::isReachedBy);
-        return found == null ? null : new JdbcEnlistment(state, found, current != null && current.isJta());
+        TransactionConnection found = connection(transaction, state.database(), state::isReachedBy);
+        return found == null ? null : new JdbcEnlistment(state, found, transaction instanceof JtaTransactionObject);
     }
 
     /** The connection on which a transaction can include the state; null if there is none. */
     @Nullable
     TransactionConnection connection(
-            @Nullable CurrentTransaction current, @Nullable DataSource database, Predicate<Connection> reachesState) {
-        TransactionConnection found = current == null || database == null
-                ? null
-                : lookup.get().find(current.transaction(), database, reachesState);
-        record(found == null ? reason(current, database) : null);
+            @Nullable Object transaction, @Nullable DataSource database, Predicate<Connection> reachesState) {
+        TransactionConnection found =
+                transaction == null || database == null ? null : lookup.get().find(transaction, database, reachesState);
+        record(found == null ? reason(transaction, database) : null);
         return found;
     }
 
     /** Why a transaction can't include the state. */
-    static NotFenced reason(@Nullable CurrentTransaction current, @Nullable DataSource database) {
-        if (current != null && MongoSessions.sessionOf(current.transaction()) != null) {
+    static NotFenced reason(@Nullable Object transaction, @Nullable DataSource database) {
+        if (transaction != null && MongoSessions.sessionOf(transaction) != null) {
             return NotFenced.OTHER_CLIENT;
         }
         if (database == null) {
             return NotFenced.NO_DATABASE;
         }
-        return current == null ? NotFenced.UNKNOWN_MANAGER : ConnectionLookup.reason(current.transaction());
+        return transaction == null ? NotFenced.UNKNOWN_MANAGER : ConnectionLookup.reason(transaction);
     }
 
     /** Whether the transaction's connection may be used before the application has used it. */
-    boolean mayTag(CurrentTransaction current, Transactions.TermState state) {
-        if (state.database() == null) {
-            return MongoSessions.sessionOf(current.transaction()) != null;
+    boolean mayTag(@Nullable Object transaction, Transactions.TermState state) {
+        if (transaction == null) {
+            return false;
         }
-        if (tagging && ConnectionLookup.isRoutedLazily(current.transaction())) {
+        if (state.database() == null) {
+            return MongoSessions.sessionOf(transaction) != null;
+        }
+        if (tagging && ConnectionLookup.isRoutedLazily(transaction)) {
             warnOfMissingTag("its DataSource selects the database only with the first statement");
             return false;
         }

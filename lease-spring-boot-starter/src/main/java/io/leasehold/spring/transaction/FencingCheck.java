@@ -89,7 +89,11 @@ final class FencingCheck {
     private void probe(PlatformTransactionManager manager, StateStore store) {
         TransactionCallback<Boolean> lookUp = status -> {
             status.setRollbackOnly();
-            return fencing.connection(CurrentTransaction.get(), store.transactionalDataSource(), store::isReachedBy)
+            CurrentTransaction current = TransactionStack.current();
+            return fencing.connection(
+                            current == null ? null : current.transaction(),
+                            store.transactionalDataSource(),
+                            store::isReachedBy)
                     != null;
         };
         try {

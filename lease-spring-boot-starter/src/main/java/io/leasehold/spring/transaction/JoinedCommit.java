@@ -4,65 +4,46 @@ import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.Ordered;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The part that one state plays in one Spring transaction. The numbered methods run in that order, on the transaction's thread.
  *
  * <p>If the transaction is on the state's database, the changes are its last statement, and the transaction is fenced.
- * Otherwise they are written after it has committed.
+ * Otherwise they are written after it has committed. If another transaction encloses it, the changes pass to that one.
  */
-final class JoinedCommit implements TransactionSynchronization, Ordered {
+final class JoinedCommit {
+
+    private static final Logger LOG = LoggerFactory.getLogger(JoinedCommit.class);
+
     private final Transactions.TermState state;
     private final Fencing fencing;
+    private final CurrentTransaction transaction;
     private final PendingChanges changes = new PendingChanges();
-
-    /** Null if the transaction's manager isn't a bean, so that its begin went unnoticed. */
-    private final @Nullable CurrentTransaction transaction = CurrentTransaction.get();
 
     private Transactions.@Nullable Enlistment enlistment;
     private boolean lookedUp;
 
-    /** Set once the changes are written in the transaction. */
-    private Transactions.@Nullable Ending written;
+    /** Set once the transaction has locked the state. */
+    private Transactions.@Nullable Ending locked;
 
-    private boolean completed;
+    /** Whether all changes are written in the transaction. A flush during the commit can still add some. */
+    private boolean included;
 
-    private JoinedCommit(Transactions.TermState state, Fencing fencing) {
+    JoinedCommit(Transactions.TermState state, Fencing fencing, CurrentTransaction transaction) {
         this.state = state;
         this.fencing = fencing;
-    }
-
-    /** 1. Joins the current transaction, unless the state has already joined it. */
-    static JoinedCommit of(Transactions.TermState state, Fencing fencing) {
-        JoinedCommit found = current(state);
-        if (found != null && !found.completed && found.written == null) {
-            return found;
-        }
-        if (found != null) {
-            // Called from a completion callback. It is too late to add to the earlier write.
-            found.unbind();
-        }
-        JoinedCommit commit = new JoinedCommit(state, fencing);
-        commit.bind();
-        TransactionSynchronizationManager.registerSynchronization(commit);
-        commit.begin();
-        return commit;
+        this.transaction = transaction;
     }
 
     /**
-     * Tags the transaction, so that a successor can abort it. Doesn't throw, because Spring would not clean up a transaction that
-     * has just begun. Step 3 repeats a failed lookup.
+     * 1. Tags the transaction, so that a successor can abort it. Doesn't throw, because Spring would not clean up a transaction
+     * that has just begun. Step 3 repeats a failed lookup.
      */
-    private void begin() {
-        if (transaction == null) {
-            return;
-        }
-        transaction.add(this);
+    void begin() {
         try {
-            Transactions.Enlistment found = fencing.mayTag(transaction, state) ? enlistment() : null;
+            Transactions.Enlistment found = fencing.mayTag(transaction.transaction(), state) ? enlistment() : null;
             if (found != null) {
                 found.tag();
             }
@@ -74,44 +55,72 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
     /** 2. Buffers a commit of the application. */
     void add(Map<String, String> entries, Set<String> removals) {
         changes.add(entries, removals);
+        included = false;
     }
 
     /** 3. Locks and writes the state just before the transaction commits. An exception rolls the transaction back. */
     void write() {
-        Transactions.Enlistment found = enlistment();
-        if (found == null) {
-            fencing.warn(Fencing.reason(transaction, state.database()));
-            state.checkCommit(changes.entries(), changes.removals());
+        boolean isEnclosed = transaction.enclosing() != null;
+        if (isEnclosed && transaction.transaction() == null) {
+            // This scope has probably joined the enclosing transaction, which is checked by itself.
             return;
         }
-        written = found.join(changes.entries(), changes.removals());
-    }
-
-    /** 4. Reports the outcome to the state, or writes the changes now if the transaction could not include them. */
-    private void complete(boolean committed) {
-        completed = true;
-        unbind();
-        try {
-            if (written != null) {
-                written.ended(committed);
-            } else if (committed && !changes.isEmpty()) {
-                state.commitAfterTransaction(changes.entries(), changes.removals());
-            }
-        } finally {
-            if (enlistment != null) {
-                enlistment.close();
-            }
+        Transactions.Enlistment found = enlistment();
+        if (found == null) {
+            fencing.warn(Fencing.reason(transaction.transaction(), state.database()));
+            state.checkCommit(changes.entries(), changes.removals());
+        } else if (isEnclosed && !changes.isEmpty()) {
+            fencing.warn(NotFenced.ENCLOSED);
+            state.checkCommit(changes.entries(), changes.removals());
+            locked = found.join(Map.of(), Set.of());
+        } else {
+            locked = found.join(changes.entries(), changes.removals());
+            included = true;
         }
     }
 
-    /** Null if there is no transaction, or the state hasn't joined it. */
-    static @Nullable JoinedCommit current(Transactions.TermState state) {
-        return (JoinedCommit) TransactionSynchronizationManager.getResource(state);
+    void beforeCompletion() {
+        if (enlistment instanceof JdbcEnlistment jdbc) {
+            jdbc.beforeCompletion();
+        }
     }
 
-    /** The state as this transaction sees it. */
-    Map<String, String> entries() {
-        return changes.appliedTo(state.acknowledged());
+    /**
+     * 4. Reports the outcome to the state, and passes on the changes that the transaction didn't include. Doesn't throw, because
+     * the outcome is final, and other states wait for it. After a failure, the state ends its term.
+     */
+    void complete(boolean committed) {
+        try {
+            try {
+                if (locked != null) {
+                    locked.ended(committed);
+                }
+                if (!included && !changes.isEmpty()) {
+                    writeAfterTransaction(committed);
+                }
+            } finally {
+                if (enlistment != null) {
+                    enlistment.close();
+                }
+            }
+        } catch (RuntimeException | Error e) {
+            LOG.error("{}: a transaction has ended, and its checkpoint can't be written or confirmed", state, e);
+        }
+    }
+
+    private void writeAfterTransaction(boolean committed) {
+        CurrentTransaction enclosing = transaction.enclosing();
+        if (committed && enclosing != null) {
+            enclosing.join(state, fencing).add(changes.entries(), changes.removals());
+        } else if (committed) {
+            state.commitAfterTransaction(changes.entries(), changes.removals());
+        } else if (transaction.isOutcomeUnknown()) {
+            LOG.warn("{}: a checkpoint isn't written, because its transaction isn't known to have committed", state);
+        }
+    }
+
+    PendingChanges changes() {
+        return changes;
     }
 
     String stateName() {
@@ -125,84 +134,17 @@ final class JoinedCommit implements TransactionSynchronization, Ordered {
     void requireFence() {
         if (enlistment() == null) {
             throw new IllegalStateException("The transaction can't be fenced: "
-                    + Fencing.reason(transaction, state.database()).reason() + ".");
+                    + Fencing.reason(transaction.transaction(), state.database())
+                            .reason() + ".");
         }
     }
 
     /** Null if the transaction can't include the state. */
     private Transactions.@Nullable Enlistment enlistment() {
         if (!lookedUp) {
-            enlistment = fencing.enlist(transaction, state);
+            enlistment = fencing.enlist(transaction.transaction(), state);
             lookedUp = true;
         }
         return enlistment;
-    }
-
-    private void bind() {
-        TransactionSynchronizationManager.bindResource(state, this);
-    }
-
-    private void unbind() {
-        if (current(state) == this) {
-            TransactionSynchronizationManager.unbindResourceIfPossible(state);
-        }
-    }
-
-    /** Completes before the application's synchronizations, so that they read the new state. */
-    @Override
-    public int getOrder() {
-        return Ordered.HIGHEST_PRECEDENCE;
-    }
-
-    @Override
-    public void suspend() {
-        unbind();
-    }
-
-    @Override
-    public void resume() {
-        if (!completed && current(state) == null) {
-            bind();
-        }
-    }
-
-    @Override
-    public void savepoint(Object savepoint) {
-        changes.savepoint(savepoint);
-    }
-
-    @Override
-    public void savepointRollback(Object savepoint) {
-        changes.rollBackTo(savepoint);
-    }
-
-    /** With a known manager, {@link CurrentTransaction} calls {@link #write()} later, after all other synchronizations. */
-    @Override
-    public void beforeCommit(boolean readOnly) {
-        if (transaction == null) {
-            write();
-        }
-    }
-
-    @Override
-    public void beforeCompletion() {
-        if (enlistment instanceof JdbcEnlistment jdbc) {
-            jdbc.beforeCompletion();
-        }
-    }
-
-    @Override
-    public void afterCommit() {
-        if (written != null) {
-            complete(true);
-        }
-    }
-
-    /** The status is unknown for a scope that joined a transaction after its end. */
-    @Override
-    public void afterCompletion(int status) {
-        if (!completed) {
-            complete(status == STATUS_COMMITTED);
-        }
     }
 }

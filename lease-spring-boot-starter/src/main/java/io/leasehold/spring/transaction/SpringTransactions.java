@@ -19,8 +19,9 @@ final class SpringTransactions implements Transactions {
 
     /** Lets the current transaction commit only within the state's term, if there is one and it may write. */
     static void fence(@Nullable TermState state, Fencing fencing) {
-        if (state != null && ThreadTransaction.isWriting()) {
-            JoinedCommit unused = JoinedCommit.of(state, fencing);
+        CurrentTransaction current = state != null && ThreadTransaction.isWriting() ? TransactionStack.current() : null;
+        if (state != null && current != null) {
+            JoinedCommit unused = current.join(state, fencing);
         }
     }
 
@@ -34,15 +35,17 @@ final class SpringTransactions implements Transactions {
 
     @Override
     public boolean join(TermState state, Map<String, String> entries, Set<String> removals) {
-        if (!ThreadTransaction.isActive()) {
+        CurrentTransaction transaction = TransactionStack.forCheckpoint();
+        boolean isOnlyFence = entries.isEmpty() && removals.isEmpty();
+        if (transaction == null || (isOnlyFence && transaction.isSuspended())) {
             return false;
         }
-        if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+        if (!transaction.isSuspended() && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw new IllegalStateException("A read-only transaction can't change the state or be fenced."
                     + " Remove readOnly = true, or commit outside of the transaction.");
         }
-        JoinedCommit commit = JoinedCommit.of(state, fencing);
-        if (entries.isEmpty() && removals.isEmpty()) {
+        JoinedCommit commit = transaction.join(state, fencing);
+        if (isOnlyFence) {
             commit.requireFence();
         }
         commit.add(entries, removals);
@@ -51,7 +54,7 @@ final class SpringTransactions implements Transactions {
 
     @Override
     public Map<String, String> entries(TermState state) {
-        JoinedCommit joined = JoinedCommit.current(state);
-        return joined == null ? state.acknowledged() : joined.entries();
+        CurrentTransaction transaction = TransactionStack.forReading();
+        return transaction == null ? state.acknowledged() : transaction.entries(state);
     }
 }

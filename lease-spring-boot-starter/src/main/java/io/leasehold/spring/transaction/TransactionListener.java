@@ -88,7 +88,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
         }
         boolean synchronizes = false;
         if (transaction instanceof DefaultTransactionStatus status && status.isNewSynchronization()) {
-            CurrentTransaction.beginOnce(status.getTransaction());
+            TransactionStack.begin(status);
             synchronizes = true;
         }
         LeaderContext context = LeaderContext.current();
@@ -117,11 +117,32 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
 
     @Override
     public void beforeCommit(TransactionExecution transaction) {
-        CurrentTransaction current = CurrentTransaction.get();
-        if (current != null
-                && transaction instanceof DefaultTransactionStatus status
-                && status.isNewSynchronization()) {
-            current.beforeCommit(status);
+        if (transaction instanceof DefaultTransactionStatus status) {
+            CurrentTransaction current = TransactionStack.of(status);
+            if (current != null) {
+                current.beforeCommit(status);
+            }
+        }
+    }
+
+    @Override
+    public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+        ended(transaction, failure == null);
+    }
+
+    @Override
+    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+        ended(transaction, false);
+    }
+
+    private static void ended(TransactionExecution transaction, boolean committed) {
+        CurrentTransaction ended =
+                transaction instanceof DefaultTransactionStatus status ? TransactionStack.of(status) : null;
+        if (ended != null) {
+            TransactionStack.remove(ended);
+        }
+        if (!committed) {
+            LeaderContext.current().markIncomplete();
         }
     }
 

@@ -64,6 +64,7 @@ class DataAccessTest {
                 .web(WebApplicationType.NONE)
                 .properties(
                         BootModules.only("jdbc", "transaction", "hibernate", "jpa"),
+                        "spring.jpa.hibernate.ddl-auto=none",
                         "lease.name=orders",
                         "lease.ttl=1h",
                         "lease.store=jdbc",

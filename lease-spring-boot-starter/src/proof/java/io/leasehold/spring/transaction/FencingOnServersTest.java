@@ -14,9 +14,16 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.TestClock;
 import io.leasehold.spring.transaction.KilledLeadersTest.Database;
+import io.leasehold.state.StateFenceException;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
+import jakarta.persistence.Table;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -29,9 +36,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.jdbc.DatabaseDriver;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.jta.JtaTransactionManager;
 
 /** Second pools, JTA and frozen leaders on real databases. */
@@ -165,6 +177,56 @@ class FencingOnServersTest {
                         .withBean(DataSource.class, () -> xaPool(url))
                         .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
                 OrderApplication::assertFenced);
+    }
+
+    @Entity(name = "JtaOrder")
+    @Table(name = "orders")
+    static class Order {
+        @Id
+        int number;
+
+        Order() {}
+
+        Order(int number) {
+            this.number = number;
+        }
+    }
+
+    private static LocalContainerEntityManagerFactoryBean hibernateOnJta(DataSource pool) {
+        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setJtaDataSource(pool);
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(Order.class.getName()));
+        factory.setJpaPropertyMap(Map.of("hibernate.transaction.jta.platform", "Narayana"));
+        return factory;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+    void jtaWithHibernateIsFenced(Database server) throws Exception {
+        String url = newDatabase(server);
+        DataSource pool = xaPool(url);
+        lead(
+                withJta(runner(() -> pool, url))
+                        .withBean(LocalContainerEntityManagerFactoryBean.class, () -> hibernateOnJta(pool))
+                        .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
+                leader -> {
+                    EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(
+                            leader.context().getBean(EntityManagerFactory.class));
+                    leader.inTransaction(() -> entities.persist(new Order(1)));
+                    leader.store(2, () -> entities.persist(new Order(3)));
+                    assertThatThrownBy(() -> leader.store(4, () -> entities.persist(new Order(1))))
+                            .isInstanceOf(DataIntegrityViolationException.class);
+                    assertThatThrownBy(() -> leader.inTransaction(() -> {
+                                entities.persist(new Order(5));
+                                leader.takeOver();
+                            }))
+                            .isInstanceOf(StateFenceException.class);
+
+                    assertThat(leader.health()).isEqualTo("fenced");
+                    assertThat(leader.orders()).containsExactly(1, 2, 3);
+                    assertThat(leader.storedState()).isEqualTo(Map.of("last", "2"));
+                });
     }
 
     /** Such a pool would roll the checkpoint back. */

@@ -315,43 +315,6 @@ class LeaseTransactionsTest {
         });
     }
 
-    /** Spring lets it join the transaction that has ended, which commits nothing more. */
-    @Test
-    void aServiceThatIsCalledWhenTheTransactionHasEndedMovesNoCheckpoint() {
-        lead(runner, leader -> {
-            leader.transaction()
-                    .executeWithoutResult(outer -> inCallback(new TransactionSynchronization() {
-                        @Override
-                        public void afterCompletion(int status) {
-                            leader.transaction()
-                                    .executeWithoutResult(late -> leader.state().commit("last", "1"));
-                        }
-                    }));
-            assertThat(leader.context().getBean(StateStore.class).snapshot()).isEmpty();
-            leader.state().commit("last", "2");
-            assertThat(leader.state().entries()).isEqualTo(Map.of("last", "2"));
-        });
-    }
-
-    @Test
-    void aTransactionOnAnotherDatabaseDoesNotUseTheConnectionOfTheOuterOne() {
-        lead(runner, leader -> {
-            DataSourceTransactionManager manager =
-                    new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID()));
-            manager.addListener(leader.context().getBean(TransactionListener.class));
-            TransactionTemplate elsewhere = new TransactionTemplate(manager);
-            leader.transaction().executeWithoutResult(outer -> {
-                leader.insert(1);
-                elsewhere.executeWithoutResult(inner -> leader.state().commit("last", "5"));
-                outer.setRollbackOnly();
-            });
-            assertThat(leader.rows()).isEmpty();
-            assertThat(leader.context().getBean(StateStore.class).snapshot())
-                    .isEqualTo(Map.of("last", "5"))
-                    .isEqualTo(leader.state().entries());
-        });
-    }
-
     @Test
     void concurrentTransactionsLoseNothing() {
         int threads = 10;

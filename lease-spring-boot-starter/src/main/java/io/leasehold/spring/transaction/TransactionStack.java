@@ -1,0 +1,171 @@
+package io.leasehold.spring.transaction;
+
+import io.leasehold.spring.internal.ThreadTransaction;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.jta.JtaTransactionObject;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.ResourceHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The transactions of this thread. It decides which one a checkpoint belongs to, so that the checkpoint is never ahead of its
+ * rows.
+ *
+ * <p>Spring shows only the innermost transaction. But a statement takes part in any transaction whose connection is bound to the
+ * thread: in one of another manager around it, or in one that has ended and still runs its callbacks.
+ */
+final class TransactionStack {
+
+    /** Their transactions have no rows. A message that they roll back is delivered again. */
+    private static final List<String> BROKERS = List.of(
+            "org.springframework.amqp.",
+            "org.springframework.jms.",
+            "org.springframework.kafka.",
+            "org.springframework.pulsar.");
+
+    private static final ThreadLocal<@Nullable Frame> INNERMOST = new ThreadLocal<>();
+
+    /** @param resources the connections and sessions that the transaction's manager has bound to the thread; JTA binds none */
+    private record Frame(
+            CurrentTransaction transaction,
+            Map<Object, Object> resources,
+            boolean writesRows,
+            @Nullable Frame outer) {
+
+        boolean isBound() {
+            return !resources.isEmpty()
+                    && TransactionSynchronizationManager.getResourceMap()
+                            .entrySet()
+                            .containsAll(resources.entrySet());
+        }
+    }
+
+    private TransactionStack() {}
+
+    /** Called as soon as a transaction has begun, by each application context that shares its manager. */
+    static void begin(DefaultTransactionStatus status) {
+        Object transaction = status.getTransaction();
+        if (of(status) != null) {
+            return;
+        }
+        Map<Object, Object> resources = new HashMap<>(TransactionSynchronizationManager.getResourceMap());
+        resources.values().removeIf(resource -> !(resource instanceof ResourceHolder));
+        frames().forEach(outer -> resources.entrySet().removeAll(outer.resources.entrySet()));
+        boolean writesRows = !status.isReadOnly()
+                && BROKERS.stream().noneMatch(transaction.getClass().getName()::startsWith);
+        push(
+                new CurrentTransaction(transaction, enclosing(transaction instanceof JtaTransactionObject)),
+                resources,
+                writesRows);
+    }
+
+    private static void push(CurrentTransaction begun, Map<Object, Object> resources, boolean writesRows) {
+        INNERMOST.set(new Frame(begun, resources, writesRows, INNERMOST.get()));
+        TransactionSynchronizationManager.registerSynchronization(begun);
+    }
+
+    /** Null unless the status has begun the innermost transaction. */
+    static @Nullable CurrentTransaction of(DefaultTransactionStatus status) {
+        Frame innermost = INNERMOST.get();
+        return innermost != null
+                        && status.isNewSynchronization()
+                        && status.hasTransaction()
+                        && innermost.transaction.transaction() == status.getTransaction()
+                ? innermost.transaction
+                : null;
+    }
+
+    /** Called after the transaction's last callback. Leaves nothing behind on an idle thread. */
+    static void remove(CurrentTransaction ended) {
+        Frame innermost = INNERMOST.get();
+        if (innermost != null && innermost.transaction == ended) {
+            if (innermost.outer == null) {
+                INNERMOST.remove();
+            } else {
+                INNERMOST.set(innermost.outer);
+            }
+        }
+    }
+
+    /** The transaction of the current scope; null if there is none, or it has ended. */
+    static @Nullable CurrentTransaction current() {
+        if (!ThreadTransaction.isActive()) {
+            return null;
+        }
+        Frame innermost = INNERMOST.get();
+        if (innermost != null && !innermost.transaction.isSuspended()) {
+            if (!innermost.transaction.hasEnded()) {
+                return innermost.transaction;
+            }
+            if (innermost.isBound() || isRegistered(innermost.transaction)) {
+                return null;
+            }
+        }
+        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true));
+        push(unnoticed, Map.of(), false);
+        return unnoticed;
+    }
+
+    private static boolean isRegistered(CurrentTransaction transaction) {
+        return TransactionSynchronizationManager.getSynchronizations().contains(transaction);
+    }
+
+    /**
+     * The transaction that a checkpoint has to wait for; null if it can be written at once.
+     *
+     * @throws IllegalStateException if the checkpoint's rows may be in a transaction that has ended
+     */
+    static @Nullable CurrentTransaction forCheckpoint() {
+        Frame innermost = INNERMOST.get();
+        if (innermost == null) {
+            return current();
+        }
+        for (Frame frame : frames().toList()) {
+            if (frame.transaction.hasEnded() && frame.isBound()) {
+                if (frame == innermost) {
+                    EndedTransaction.requireNotJoined(frame.transaction);
+                }
+                EndedTransaction.commitLateRows(frame.transaction);
+            }
+        }
+        CurrentTransaction current = current();
+        return current == null ? enclosing(isInScopeWithoutTransaction()) : current;
+    }
+
+    /** The transaction whose checkpoints this thread sees; null if there is none. */
+    static @Nullable CurrentTransaction forReading() {
+        Frame innermost = INNERMOST.get();
+        if (innermost == null) {
+            return null;
+        }
+        CurrentTransaction current = innermost.transaction;
+        return current.isSuspended() || current.hasEnded() ? enclosing(isInScopeWithoutTransaction()) : current;
+    }
+
+    private static boolean isInScopeWithoutTransaction() {
+        return TransactionSynchronizationManager.isSynchronizationActive()
+                && !TransactionSynchronizationManager.isActualTransactionActive();
+    }
+
+    /** The innermost transaction that still receives this thread's rows. */
+    private static @Nullable CurrentTransaction enclosing(boolean suspendsJta) {
+        boolean isJtaSuspended = suspendsJta;
+        for (Frame frame = INNERMOST.get(); frame != null; frame = frame.outer) {
+            CurrentTransaction outer = frame.transaction;
+            if (frame.writesRows && !outer.hasEnded() && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
+                return outer;
+            }
+            isJtaSuspended |= outer.isJta() && !outer.hasEnded();
+        }
+        return null;
+    }
+
+    private static Stream<Frame> frames() {
+        return Stream.iterate(INNERMOST.get(), Objects::nonNull, Frame::outer);
+    }
+}
