@@ -2,11 +2,15 @@ package io.leasehold;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** The earlier releases, whose jars {@code .ci/build-releases} builds from the git history. */
 public enum Release {
     FORMAT_1("29346d7"),
-    FORMAT_2("a731130");
+    FORMAT_2("a731130"),
+
+    /** The first with partition records, job records, streams, MongoDB and S3. It writes format 2. */
+    RECORDS("fef286d");
 
     private final String commit;
 
@@ -16,6 +20,11 @@ public enum Release {
 
     public String commit() {
         return commit;
+    }
+
+    /** This release and all later ones. */
+    public Stream<Release> andLater() {
+        return Stream.of(values()).filter(release -> release.compareTo(this) >= 0);
     }
 
     public Path coreJar() {

@@ -28,7 +28,7 @@ class FixtureRecorder {
     void recordMissingFixtures(Release release, @TempDir Path directory) throws Exception {
         try (ReleaseProcess first = ReleaseProcess.of(release);
                 ReleaseProcess second = ReleaseProcess.of(release)) {
-            for (String store : Storages.ALL) {
+            for (String store : Storages.of(release)) {
                 Path file = Path.of("src/test/resources" + Fixture.resource(release.commit(), store));
                 if (Files.exists(file)) {
                     continue;
@@ -45,6 +45,9 @@ class FixtureRecorder {
                     lead(first, second);
                     if (release != Release.FORMAT_1) {
                         share(first, second);
+                    }
+                    if (storage instanceof MongoStorage) {
+                        leaveCheckpointInFence(first);
                     }
                     contents.putAll(storage.dump());
                     Files.createDirectories(requireNonNull(file.getParent()));
@@ -75,6 +78,13 @@ class FixtureRecorder {
         first.ask("stop");
         second.awaitPartitions(Fixture.PARTITIONS);
         second.ask("stop");
+    }
+
+    private static void leaveCheckpointInFence(ReleaseProcess process) {
+        process.ask("open-state", "1");
+        process.ask("begin-transaction");
+        process.ask("commit-transaction", JsonMapper.shared().writeValueAsString(Fixture.ENTRIES));
+        process.ask("stop");
     }
 
     private static String schema(Release release, String platform) throws IOException {

@@ -37,6 +37,7 @@ final class ReleaseProgram implements LeaseListener {
     private final AtomicLong polls = new AtomicLong();
     private @Nullable LeaderLease lease;
     private @Nullable PartitionWork partitions;
+    private @Nullable MongoInvoices invoices;
     private volatile @Nullable Lease term;
     private volatile @Nullable StateSession session;
 
@@ -74,6 +75,12 @@ final class ReleaseProgram implements LeaseListener {
             case "share-without-records" -> share(Fixture.PARTITIONS, true);
             case "commit" -> requireNonNull(term).state().commit(words[1], words[2]);
             case "late-write" -> writeLate();
+            case "open-state" -> {
+                invoices = new MongoInvoices(client, Long.parseLong(words[1]), holder);
+                return invoices.entries();
+            }
+            case "begin-transaction" -> requireNonNull(invoices).begin();
+            case "commit-transaction" -> requireNonNull(invoices).commit(words[1]);
             case "stop" -> stop();
             default -> {
                 return query(words[0]);

@@ -43,7 +43,7 @@ class RollingUpgradeTest {
 
     static Stream<Arguments> releasesAndStores() {
         return Stream.of(Release.values())
-                .flatMap(release -> Storages.ALL.stream().map(store -> Arguments.of(release, store)));
+                .flatMap(release -> Storages.of(release).stream().map(store -> Arguments.of(release, store)));
     }
 
     /** Format 1 has its own tests for Redis and Kubernetes. */
@@ -51,6 +51,17 @@ class RollingUpgradeTest {
         return releasesAndStores()
                 .filter(pair -> !Release.FORMAT_1.equals(pair.get()[0])
                         || !List.of("redis", "kubernetes").contains(String.valueOf(pair.get()[1])));
+    }
+
+    static Stream<Release> releasesWithRecords() {
+        return Release.RECORDS.andLater();
+    }
+
+    /** The databases share their code for partitions, so PostgreSQL stands for all. */
+    static Stream<Arguments> partitionStores() {
+        return releasesWithRecords()
+                .flatMap(release -> Stream.of("file", "postgresql", "redis", "kubernetes", "mongodb", "s3")
+                        .map(store -> Arguments.of(release, store)));
     }
 
     @AfterEach
@@ -245,12 +256,54 @@ class RollingUpgradeTest {
     @ParameterizedTest
     @ValueSource(strings = {"file", "postgresql", "redis"})
     void partitionsMoveBothWaysWhileRecordsArePostponed(String store) throws Exception {
-        ReleaseProcess old = install(Release.FORMAT_2, store);
+        movePartitionsBothWays(install(Release.FORMAT_2, store), "share-without-records");
+    }
+
+    @ParameterizedTest
+    @MethodSource("partitionStores")
+    void partitionsMoveBothWaysWithTheirRecords(Release release, String store) throws Exception {
+        movePartitionsBothWays(install(release, store), "share");
+    }
+
+    @ParameterizedTest
+    @MethodSource("releasesWithRecords")
+    void mongoTransactionsAreFencedBothWays(Release release) throws Exception {
+        ReleaseProcess old = install(release, "mongodb");
+        ReleaseProcess current = connect(null);
+
+        succeedAfterCommit(old, current, 1);
+        succeedAfterCommit(current, old, 3);
+        succeedBeforeCommit(old, current, 5);
+        succeedBeforeCommit(current, old, 7);
+
+        assertThat(current.ask("open-state", "9")).isEqualTo(Map.of("last", "3"));
+    }
+
+    /** The successor has to find the checkpoint in the fence document. */
+    private static void succeedAfterCommit(ReleaseProcess leader, ReleaseProcess successor, int epoch) {
+        leader.ask("open-state", Integer.toString(epoch));
+        leader.ask("begin-transaction");
+        leader.ask("commit-transaction", "{\"last\":\"" + epoch + "\"}");
+
+        assertThat(successor.ask("open-state", Integer.toString(epoch + 1)))
+                .isEqualTo(Map.of("last", Integer.toString(epoch)));
+    }
+
+    private static void succeedBeforeCommit(ReleaseProcess leader, ReleaseProcess successor, int epoch) {
+        leader.ask("open-state", Integer.toString(epoch));
+        leader.ask("begin-transaction");
+        successor.ask("open-state", Integer.toString(epoch + 1));
+
+        assertThatThrownBy(() -> leader.ask("commit-transaction", "{\"last\":\"late\"}"))
+                .hasMessageContaining("StateFenceException");
+    }
+
+    private void movePartitionsBothWays(ReleaseProcess old, String command) throws Exception {
         ReleaseProcess current = connect(null);
         old.ask("share");
         old.awaitPartitions(Fixture.PARTITIONS);
 
-        current.ask("share-without-records");
+        current.ask(command);
         movePartitions(old, current);
         old.ask("share");
         movePartitions(current, old);

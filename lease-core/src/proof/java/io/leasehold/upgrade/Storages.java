@@ -1,5 +1,6 @@
 package io.leasehold.upgrade;
 
+import io.leasehold.Release;
 import io.leasehold.jdbc.MariaServer;
 import io.leasehold.jdbc.MysqlServer;
 import io.leasehold.jdbc.PostgresServer;
@@ -14,17 +15,27 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates empty storage that other processes can reach. */
 final class Storages {
-    static final List<String> ALL = List.of("file", "h2", "postgresql", "mariadb", "redis", "kubernetes");
+    private static final List<String> ALL =
+            List.of("file", "h2", "postgresql", "mariadb", "redis", "kubernetes", "mongodb", "s3");
 
     private static @Nullable Server h2;
 
     private Storages() {}
+
+    /** The stores that a release has. */
+    static List<String> of(Release release) {
+        return ALL.stream()
+                .filter(store -> Fixture.hasStore(release.commit(), store))
+                .toList();
+    }
 
     static Storage create(String store, Path directory) throws IOException, SQLException {
         return switch (store) {
             case "file" -> new FileStorage(Files.createTempDirectory(directory, "leases"));
             case "redis" -> new RedisStorage();
             case "kubernetes" -> new KubernetesStorage();
+            case "mongodb" -> new MongoStorage();
+            case "s3" -> new S3Storage();
             default -> database(store);
         };
     }

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** A directory with a subdirectory for each lease. */
-record FileStorage(Path root) implements Storage {
+public record FileStorage(Path root) implements Storage {
 
     @Override
     public String address() {

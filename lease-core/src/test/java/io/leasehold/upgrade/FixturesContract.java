@@ -29,7 +29,9 @@ abstract class FixturesContract {
 
     Stream<Arguments> fixtures() {
         return Fixture.RELEASES.stream()
-                .flatMap(release -> stores().stream().map(store -> Arguments.of(release, store)));
+                .flatMap(release -> stores().stream()
+                        .filter(store -> Fixture.hasStore(release, store))
+                        .map(store -> Arguments.of(release, store)));
     }
 
     Stream<Arguments> fixturesWithPartitions() {
