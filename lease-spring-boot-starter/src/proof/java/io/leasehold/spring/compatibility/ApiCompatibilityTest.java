@@ -27,6 +27,8 @@ import javassist.CtClass;
 import javassist.NotFoundException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.StringUtils;
 
@@ -35,9 +37,10 @@ class ApiCompatibilityTest {
     @TempDir
     Path directory;
 
-    @Test
-    void theApiOfTheLastReleaseIsIntact() throws Exception {
-        assertThat(incompatibilities(Release.FORMAT_2, Build.current())).isEmpty();
+    @ParameterizedTest
+    @EnumSource(names = "FORMAT_1", mode = EnumSource.Mode.EXCLUDE)
+    void theApiOfAReleaseIsIntact(Release release) throws Exception {
+        assertThat(incompatibilities(release, Build.current())).isEmpty();
     }
 
     @Test
@@ -53,10 +56,11 @@ class ApiCompatibilityTest {
 
     @Test
     void aRemovalIsDetectedInBothModulesButNotInInternalPackages() throws Exception {
-        Build broken = Build.current().renaming("isForeignChange", "LeadershipLost", "BoundedCall");
+        Build broken = Build.current().renaming("isForeignChange", "LeadershipLost", "postponeRecords", "BoundedCall");
 
-        assertThat(incompatibilities(Release.FORMAT_2, broken))
+        assertThat(incompatibilities(Release.RECORDS, broken))
                 .containsExactly(
+                        "partition.Partitions#postponeRecords() METHOD_REMOVED",
                         "spring.LeadershipLost CLASS_REMOVED",
                         "state.StateFenceException#isForeignChange() METHOD_REMOVED");
     }

@@ -3,6 +3,7 @@ package io.leasehold.spring.compatibility;
 import io.leasehold.LeaderLease;
 import io.leasehold.Release;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.ManualScheduler;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -20,6 +21,8 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.util.function.ThrowingFunction;
 
 /** The classes and resources of both modules, by their paths in the jars. */
 record Build(Map<String, byte[]> files) {
@@ -82,6 +85,34 @@ record Build(Map<String, byte[]> files) {
         return new Build(changed);
     }
 
+    /** Adds {@link OrderApplication} and its scheduler, which then link against this build. */
+    Build withApplication() throws IOException {
+        Map<String, byte[]> all = new TreeMap<>(files);
+        for (Class<?> outer : List.of(OrderApplication.class, ManualScheduler.class)) {
+            for (Class<?> type : outer.getNestMembers()) {
+                String file = type.getName().replace('.', '/') + ".class";
+                all.put(file, new ClassPathResource(file, type.getClassLoader()).getContentAsByteArray());
+            }
+        }
+        return new Build(all);
+    }
+
+    /** Whether the build has jobs and streams. */
+    boolean runsApplication() {
+        return files.containsKey("io/leasehold/spring/LeaderStream.class");
+    }
+
+    /** Calls a function with a class loader for this build, which is also the thread's. */
+    <T> T call(Path directory, ThrowingFunction<ClassLoader, T> function) throws Exception {
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try (URLClassLoader loader = newClassLoader(directory)) {
+            Thread.currentThread().setContextClassLoader(loader);
+            return function.applyWithException(loader);
+        } finally {
+            Thread.currentThread().setContextClassLoader(before);
+        }
+    }
+
     Path writeJar(Path directory) throws IOException {
         Path jar = Files.createTempFile(directory, "leasehold", ".jar");
         try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(jar))) {
@@ -94,7 +125,7 @@ record Build(Map<String, byte[]> files) {
     }
 
     /** Loads Leasehold from this build only, and shares the libraries with the tests. */
-    URLClassLoader newClassLoader(Path directory) throws IOException {
+    private URLClassLoader newClassLoader(Path directory) throws IOException {
         ClassLoader libraries = new ClassLoader(Build.class.getClassLoader()) {
             @Override
             protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {

@@ -3,14 +3,16 @@ package io.leasehold.spring.compatibility;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.internal.job.ManualScheduler;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.RecordComponent;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -43,32 +45,41 @@ final class PublicNames {
     private PublicNames() {}
 
     static Set<String> of(Build build, Path directory) throws Exception {
-        PublicNames collected = new PublicNames();
-        ClassLoader before = Thread.currentThread().getContextClassLoader();
-        try (URLClassLoader loader = build.newClassLoader(directory)) {
-            Thread.currentThread().setContextClassLoader(loader);
-            collected.addProperties(build);
-            collected.addComponents(
-                    "lease.leases.*", loader.loadClass("io.leasehold.spring.autoconfigure.LeaseProperties$Named"));
-            Class<?>[] configurations = collected.addAutoConfigurations(build).stream()
-                    .map(name -> ClassUtils.resolveClassName(name, loader))
-                    .toArray(Class<?>[]::new);
-            application(Files.createTempDirectory(directory, "leases"))
-                    .withClassLoader(loader)
+        Path leases = Files.createTempDirectory(directory, "leases");
+        return build.withApplication().call(directory, loader -> new PublicNames().collect(build, loader, leases));
+    }
 
-                    // AutoConfigurations would apply this build's replacements to the classes of a release.
-                    .withUserConfiguration(ObservationAutoConfiguration.class, MetricsAutoConfiguration.class)
-                    .withUserConfiguration(configurations)
-                    .run(context -> {
-                        collected.addMeters(
-                                context.getBean(loader.loadClass(LeaderLease.class.getName())),
-                                context.getBean(MeterRegistry.class));
-                        collected.addRoutes(context);
-                    });
-        } finally {
-            Thread.currentThread().setContextClassLoader(before);
-        }
-        return collected.names;
+    private Set<String> collect(Build build, ClassLoader loader, Path leases) throws ClassNotFoundException {
+        addProperties(build);
+        addComponents("lease.leases.*", loader.loadClass("io.leasehold.spring.autoconfigure.LeaseProperties$Named"));
+        Class<?>[] configurations = addAutoConfigurations(build).stream()
+                .map(name -> ClassUtils.resolveClassName(name, loader))
+                .toArray(Class<?>[]::new);
+        WebApplicationContextRunner application = application(leases).withClassLoader(loader);
+        (build.runsApplication() ? withWork(application, loader) : application)
+                // AutoConfigurations would apply this build's replacements to the classes of a release.
+                .withUserConfiguration(ObservationAutoConfiguration.class, MetricsAutoConfiguration.class)
+                .withUserConfiguration(configurations)
+                .run(context -> {
+                    if (build.runsApplication()) {
+                        addMetersOfWork(context);
+                    }
+                    addMeters(
+                            context.getBean(loader.loadClass(LeaderLease.class.getName())),
+                            context.getBean(MeterRegistry.class));
+                    addRoutes(context);
+                });
+        return names;
+    }
+
+    private static WebApplicationContextRunner withWork(WebApplicationContextRunner application, ClassLoader loader)
+            throws ClassNotFoundException {
+        return application
+                .withUserConfiguration(
+                        loader.loadClass(OrderApplication.class.getName()),
+                        loader.loadClass(OrderApplication.FailingHandler.class.getName()))
+                .withBean("taskScheduler", ManualScheduler.class, () -> new ManualScheduler(Instant.EPOCH))
+                .withPropertyValues("lease.leases.outbox.renew-interval=100ms");
     }
 
     private static WebApplicationContextRunner application(Path leases) {
@@ -127,7 +138,22 @@ final class PublicNames {
         call(lease, "state().commit('key', 'value')");
         call(lease, "close()");
         awaitTimers(registry, "lease.commit", "lease.drain");
-        for (Meter meter : registry.getMeters()) {
+        addMeters(registry.getMeters());
+    }
+
+    /** Another thread adds the meters of jobs to the application's registry, but a new registry gets them all at once. */
+    private void addMetersOfWork(ApplicationContext context) {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        context.getBeanProvider(MeterBinder.class).forEach(binder -> binder.bindTo(registry));
+        addMeters(await("the meter of a partition's problem")
+                .until(
+                        registry::getMeters,
+                        meters ->
+                                meters.stream().anyMatch(meter -> meter.getId().getTag("kind") != null)));
+    }
+
+    private void addMeters(List<Meter> meters) {
+        for (Meter meter : meters) {
             Meter.Id id = meter.getId();
             // Which outcomes a timer has depends on the run.
             List<String> tags = id.getTags().stream()

@@ -1,0 +1,90 @@
+package io.leasehold.spring.compatibility;
+
+import static io.leasehold.spring.internal.job.JobCluster.at;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.Release;
+import io.leasehold.upgrade.FileStorage;
+import io.leasehold.upgrade.Fixture;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.test.util.ReflectionTestUtils;
+
+/** Job records and stream positions pass between a release and this build. The release has led until 02:10 on the first day. */
+@ParameterizedClass
+@MethodSource("releases")
+class JobRecordsTest {
+    static final String FIXTURE = "jobs";
+
+    private final Release release;
+
+    @TempDir
+    Path directory;
+
+    JobRecordsTest(Release release) {
+        this.release = release;
+    }
+
+    static Stream<Release> releases() {
+        return Release.RECORDS.andLater();
+    }
+
+    /** Only a clock that is behind could repeat the job without {@code catchUp}. */
+    @Test
+    void aCompletedRunIsNotRepeatedButAFailedOneIs() throws Exception {
+        loadFixture();
+
+        assertThat(lead(Build.current(), directory, "01 01:59", "01 05:00"))
+                .containsExactly("event 2", "failing " + at("01 02:00"));
+    }
+
+    @Test
+    void aMissedRunIsCaughtUp() throws Exception {
+        loadFixture();
+
+        assertThat(lead(Build.current(), directory, "02 05:00", "02 05:10"))
+                .containsExactlyInAnyOrderElementsOf(caughtUp("event 2", "02 02:00"));
+    }
+
+    @Test
+    void theReleaseContinuesAfterThisBuild() throws Exception {
+        loadFixture();
+        assertThat(lead(Build.current(), directory, "02 01:00", "02 02:10")).hasSize(5);
+
+        assertThat(lead(Build.of(release), directory, "02 01:59", "02 05:00"))
+                .containsExactly("event 3", "failing " + at("02 02:00"));
+        assertThat(lead(Build.of(release), directory, "03 05:00", "03 05:10"))
+                .containsExactlyInAnyOrderElementsOf(caughtUp("event 4", "03 02:00"));
+    }
+
+    private static List<String> caughtUp(String event, String time) {
+        return List.of(event, "cron " + at(time), "rate " + at(time), "failing " + at(time));
+    }
+
+    private void loadFixture() throws Exception {
+        new FileStorage(leases(directory)).load(Fixture.read(release.commit(), FIXTURE));
+    }
+
+    static Path leases(Path directory) {
+        return directory.resolve("leases");
+    }
+
+    /** Runs {@link OrderApplication#lead} on a build. */
+    static List<String> lead(Build build, Path directory, String from, String until) throws Exception {
+        return build.withApplication()
+                .call(
+                        directory,
+                        loader -> requireNonNull(ReflectionTestUtils.<List<String>>invokeMethod(
+                                loader.loadClass(OrderApplication.class.getName()),
+                                "lead",
+                                leases(directory),
+                                at(from),
+                                at(until))));
+    }
+}
