@@ -19,6 +19,9 @@ import org.springframework.test.context.TestPropertySource;
  * <p>In a slice such as {@code @DataJpaTest} or {@code @WebMvcTest}, it adds the beans of the lease. Listeners that the slice
  * leaves out are ignored.
  *
+ * <p>{@link io.leasehold.state.LeaderState#fence()} only checks the term: at the call, and again before the transaction commits.
+ * Unlike in production, it needs no transaction on the state's database.
+ *
  * <p>Every test begins as a standby and without checkpoints. The ttl is three seconds, unless the test class says otherwise by
  * a property source of its own.
  */

@@ -3,8 +3,10 @@ package io.leasehold.spring.test;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.TestSlice;
+import io.leasehold.state.Transactions;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.context.annotation.Bean;
@@ -29,6 +31,25 @@ public class TestLeaseConfiguration {
     @ConditionalOnBooleanProperty(name = EnableAutoConfiguration.ENABLED_OVERRIDE_PROPERTY, havingValue = false)
     TestSlice leaseTestSlice() {
         return new TestSlice();
+    }
+
+    @Bean
+    static BeanPostProcessor leaseTestTransactions(ObjectProvider<Transactions> transactions) {
+        return new BeanPostProcessor() {
+            @Override
+            public Object postProcessBeforeInitialization(Object bean, String name) {
+                if (bean instanceof LeaderLifecycle lifecycle) {
+                    lifecycle.lease().joinTransactions(forTest());
+                } else if (bean instanceof Partitions partitions) {
+                    partitions.joinTransactions(forTest());
+                }
+                return bean;
+            }
+
+            private Transactions forTest() {
+                return new TestTransactions(transactions.getIfAvailable(() -> Transactions.NONE));
+            }
+        };
     }
 
     @Bean

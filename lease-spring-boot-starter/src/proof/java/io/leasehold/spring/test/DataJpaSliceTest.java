@@ -62,6 +62,16 @@ class DataJpaSliceTest {
         assertThat(rows()).isEmpty();
     }
 
+    @Test
+    void theApplicationFencesTheTransactionOfTheTest(TestLease lease) {
+        lease.grant();
+        importer.store(5, state::fence);
+        lease.revoke();
+
+        assertThat(rows()).containsExactly(5);
+        assertThatThrownBy(state::fence).isInstanceOf(NotHolderException.class);
+    }
+
     private List<Integer> rows() {
         return jdbc.queryForList("select id from purchase", Integer.class);
     }
