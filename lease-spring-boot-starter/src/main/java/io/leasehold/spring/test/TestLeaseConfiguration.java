@@ -2,6 +2,7 @@ package io.leasehold.spring.test;
 
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.internal.PartitionWork;
 import io.leasehold.spring.internal.TestSlice;
 import io.leasehold.state.Transactions;
 import org.springframework.beans.factory.BeanFactory;
@@ -41,7 +42,7 @@ public class TestLeaseConfiguration {
                 if (bean instanceof LeaderLifecycle lifecycle) {
                     lifecycle.lease().joinTransactions(forTest());
                 } else if (bean instanceof Partitions partitions) {
-                    partitions.joinTransactions(forTest());
+                    partitions.joinTransactions(new PartitionWork(forTest()));
                 }
                 return bean;
             }
