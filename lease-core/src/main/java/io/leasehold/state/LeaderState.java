@@ -16,7 +16,8 @@ import java.util.Set;
  * read-only transaction can't commit. An empty commit joins no transaction; use {@link #fence()} instead.
  *
  * <p>Only transactions that {@link Transactions} knows count. The starter knows those that Spring synchronizes with the thread.
- * The transaction managers of message brokers don't do that by default.
+ * The transaction managers of message brokers don't do that by default. If an outer transaction of another manager is open, the
+ * commit waits for that one. A commit that would join a transaction after its end throws an {@link IllegalStateException}.
  *
  * <ul>
  *   <li>{@link io.leasehold.NotHolderException}: this process doesn't lead, or its term is ending because the state was replaced

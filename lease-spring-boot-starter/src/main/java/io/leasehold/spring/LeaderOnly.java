@@ -15,9 +15,10 @@ import java.lang.annotation.Target;
  *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a function of
  *       Spring Cloud Stream: the source of its messages runs on the leader only. If it can't be found, the start fails.
  *   <li>On a {@link LeaderStream} bean: it names the stream's lease.
- *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a standby, and
- *       once the leader has begun to step down. A call within a leader's message or within another annotated method is never
- *       skipped: without the lease, it throws {@link io.leasehold.NotHolderException}.
+ *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a standby. A
+ *       leader that steps down begins no scheduled run, and admits other calls only while its work is running. A call within a
+ *       leader's message, another annotated method, or an event or action of a partition is never skipped: without the lease,
+ *       it throws {@link io.leasehold.NotHolderException}.
  *   <li>On a class: the same for its methods that receive messages, its {@code @Scheduled} methods and its own listener
  *       annotation. Its other methods are not affected.
  * </ul>
@@ -50,8 +51,8 @@ public @interface LeaderOnly {
     /**
      * How late a missed run of a {@code @Scheduled} method may be, such as {@code 6h} or {@code ${report.catch-up}}. A new leader
      * runs the job once if its last scheduled time has no completed run, and is at most that long ago. A run is completed if its
-     * transaction has committed, or, without one, if it has returned. So a job that stops early has to throw an unchecked exception.
-     * An interval continues from the last completed run of any instance.
+     * transaction has committed, or, without one, if it has returned. So a job that stops early has to throw. During a hand-over
+     * or a shutdown, any exception rolls its transaction back. An interval continues from the last completed run of any instance.
      *
      * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can be
      * repeated. {@link ScheduledTime} tells the job its time.

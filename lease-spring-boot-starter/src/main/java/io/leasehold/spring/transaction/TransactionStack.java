@@ -127,7 +127,7 @@ final class TransactionStack {
         }
         for (Frame frame : frames().toList()) {
             if (frame.transaction.hasEnded() && frame.isBound()) {
-                if (frame == innermost) {
+                if (frame.transaction == innermost.transaction) {
                     EndedTransaction.requireNotJoined(frame.transaction);
                 }
                 EndedTransaction.commitLateRows(frame.transaction);
