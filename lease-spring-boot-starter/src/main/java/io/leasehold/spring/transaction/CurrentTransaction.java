@@ -101,11 +101,11 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     void beforeCommit(DefaultTransactionStatus status) {
         // Each context that shares the manager calls this.
         if (phase == Phase.OPEN) {
-            phase = Phase.COMMITTING;
             if (isOrm() && !commits.isEmpty()) {
                 status.flush();
             }
             write();
+            phase = Phase.COMMITTING;
         }
     }
 
@@ -133,6 +133,7 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     @Override
     public void resume() {
         suspended = false;
+        TransactionStack.resume(this);
     }
 
     @Override

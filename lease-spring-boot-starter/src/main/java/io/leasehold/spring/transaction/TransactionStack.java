@@ -92,6 +92,11 @@ final class TransactionStack {
         }
     }
 
+    /** Removes the inner transactions. Spring doesn't report the end of one whose listener has thrown. */
+    static void resume(CurrentTransaction resumed) {
+        frames().filter(frame -> frame.transaction == resumed).findFirst().ifPresent(INNERMOST::set);
+    }
+
     /** The transaction of the current scope; null if there is none, or it has ended. */
     static @Nullable CurrentTransaction current() {
         if (!ThreadTransaction.isActive()) {
@@ -160,7 +165,7 @@ final class TransactionStack {
             if (frame.writesRows && !outer.hasEnded() && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
                 return outer;
             }
-            isJtaSuspended |= outer.isJta() && !outer.hasEnded();
+            isJtaSuspended |= outer.isJta();
         }
         return null;
     }

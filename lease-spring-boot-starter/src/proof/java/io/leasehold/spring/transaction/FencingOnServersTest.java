@@ -44,7 +44,9 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.jta.JtaTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Second pools, JTA and frozen leaders on real databases. */
 class FencingOnServersTest {
@@ -177,6 +179,24 @@ class FencingOnServersTest {
                         .withBean(DataSource.class, () -> xaPool(url))
                         .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
                 OrderApplication::assertFenced);
+    }
+
+    @Test
+    void aCallbackOfAnInnerJtaTransactionIsNoPartOfTheSuspendedOne() throws Exception {
+        String url = newDatabase(Database.POSTGRESQL);
+        lead(withJta(runner(() -> xaPool(url), url)).withBean(CheckpointOrderTest.Listener.class), leader -> {
+            TransactionTemplate transactions =
+                    new TransactionTemplate(leader.context().getBean(JtaTransactionManager.class));
+            transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+            Runnable listener = () -> leader.state().commit("last", "1");
+
+            transactions.executeWithoutResult(outer -> {
+                transactions.executeWithoutResult(inner -> leader.context().publishEvent(listener));
+                outer.setRollbackOnly();
+            });
+
+            assertThat(leader.storedState()).isEqualTo(Map.of("last", "1"));
+        });
     }
 
     @Entity(name = "JtaOrder")

@@ -30,7 +30,10 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
@@ -322,6 +325,29 @@ class CheckpointOrderTest {
 
             assertThat(leader.orders()).containsExactly(1);
             assertThat(leader.storedState()).isEqualTo(Map.of("last", "1"));
+        });
+    }
+
+    /** Spring then reports the end of the inner transaction to no listener. */
+    @Test
+    void anInnerTransactionWhoseListenerThrowsLeavesTheOuterOneFenced() {
+        withTwoManagers(leader -> {
+            otherManager.addListener(new TransactionExecutionListener() {
+                @Override
+                public void beforeCommit(TransactionExecution transaction) {
+                    throw new TransactionSystemException("The listener has failed");
+                }
+            });
+
+            assertThatThrownBy(() -> leader.inTransaction(() -> {
+                        leader.insert(1);
+                        assertThatThrownBy(() -> other(Propagation.REQUIRED).run(inner -> {}))
+                                .hasMessage("The listener has failed");
+                        leader.takeOver();
+                    }))
+                    .isInstanceOf(StateFenceException.class);
+
+            assertThat(leader.orders()).isEmpty();
         });
     }
 
