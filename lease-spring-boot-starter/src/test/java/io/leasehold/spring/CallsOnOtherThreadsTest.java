@@ -195,6 +195,39 @@ class CallsOnOtherThreadsTest {
     }
 
     @Test
+    void aQueuedCallAndAHelpingThreadCanPassCallsOn() {
+        lead(false, context -> {
+            Service service = context.getBean(Service.class);
+            Runnable passOn = () -> onOtherThread(() -> service.call(() -> service.callLater(calls::incrementAndGet)));
+            run(Work.MESSAGE, context, () -> service.callLater(passOn));
+            beginHandOver(context);
+
+            queue.remove().run();
+            queue.remove().run();
+
+            assertThat(calls).hasValue(1);
+            awaitRelease(context);
+        });
+    }
+
+    @Test
+    void theReleaseDoesNotWaitForADiscardedCallUntilTheLeaseExpires(CapturedOutput log) {
+        application(false)
+                .withPropertyValues("lease.name=orders", "lease.drain-timeout=1s")
+                .run(context -> {
+                    Service service = context.getBean(Service.class);
+                    await().until(() -> listeners(context).stage() == ListenersStatus.Stage.STARTED);
+                    service.call(() -> service.callLater(calls::incrementAndGet));
+
+                    context.getBean(LeaderLease.class).rest(Duration.ofDays(1));
+
+                    await().until(() -> listeners(context).stage() == ListenersStatus.Stage.HELD_BACK);
+                    assertThat(log).contains("1 @Async calls of @LeaderOnly methods haven't begun");
+                    clock.advance(Duration.ofHours(2));
+                });
+    }
+
+    @Test
     void aRejectedCallDoesNotDelayTheRelease() {
         executor = task -> {
             throw new RejectedExecutionException();

@@ -2,14 +2,17 @@ package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
 import io.leasehold.internal.InFlight;
+import io.leasehold.spring.LeaderOnly;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether a message or a {@code @LeaderOnly} call may begin under one lease, and counts the calls. Thread-safe.
@@ -25,11 +28,13 @@ public final class Admission {
         SCHEDULER,
         /** A thread that doesn't work for this lease itself. */
         UNKNOWN,
-        /** This lease's work on this thread, or its container. */
+        /** This lease's work, or its container. */
         WORK,
-        /** Work that has {@linkplain Admission#queueCall() queued} the call. */
+        /** Late work, or that of another lease or a partition, which has {@linkplain Admission#queueCall() queued} the call. */
         QUEUE
     }
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     private final String leaseName;
     private final boolean keepsState;
@@ -171,13 +176,7 @@ public final class Admission {
         if (current == null || !current.term().isHeld() || (current.term().isSurrendering() && !isWorkRunning())) {
             return null;
         }
-        AtomicBoolean waiting = new AtomicBoolean(true);
-        current.queued().begin();
-        return () -> {
-            if (waiting.getAndSet(false)) {
-                current.queued().end();
-            }
-        };
+        return current.enqueue();
     }
 
     /**
@@ -200,15 +199,27 @@ public final class Admission {
         LeaderContext.enter(current, late);
     }
 
-    /** Waits for the running calls, and for the queued ones while they can still be admitted. */
-    public void awaitCalls() {
+    /**
+     * Waits for the running calls, and for the queued ones while they can still be admitted.
+     *
+     * @param queueTimeout how long to wait if no queued call begins, because an executor may have discarded them
+     */
+    public void awaitCalls(Duration queueTimeout) {
         calls.awaitNone();
         TermWork current = openWork();
         while (current != null && current.term().isHeld() && current.queued().count() > 0) {
-            Waits.awaitNone(current.queued(), current.term()::isHeld, Waits.NO_TIMEOUT);
+            long begunBefore = current.dequeued();
+            Waits.awaitNone(current.queued(), current.term()::isHeld, queueTimeout);
+            if (current.dequeued() == begunBefore && current.queued().count() > 0) {
+                LOG.warn(
+                        "{}: {} @Async calls of @LeaderOnly methods haven't begun, and the term ends without them",
+                        current.term(),
+                        current.queued().count());
+                break;
+            }
             calls.awaitNone();
         }
-        // A queued call may have begun since the first wait.
+        // A queued call may have begun since the last wait.
         calls.awaitNone();
     }
 

@@ -6,7 +6,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Rolls back the transaction of a job or a message that was cut off. By default, Spring would commit the first part of the work
+ * Rolls back the transaction of a job or a {@code @LeaderOnly} call that was cut off. By default, Spring would commit the first part of the work
  * after a checked exception, such as {@link InterruptedException}. Needs spring-tx.
  */
 public record CutOff(Lease term) implements TransactionSynchronization {

@@ -2,6 +2,8 @@ package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
 import io.leasehold.internal.InFlight;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** What the messages and calls of one term share. Thread-safe. */
 final class TermWork {
@@ -10,6 +12,8 @@ final class TermWork {
 
     /** Asynchronous calls that haven't begun. Counted for each term, because an executor may discard one. */
     private final InFlight queued = new InFlight();
+
+    private final AtomicLong dequeued = new AtomicLong();
 
     private volatile boolean open = true;
     private volatile boolean incomplete;
@@ -20,6 +24,22 @@ final class TermWork {
 
     Lease term() {
         return term;
+    }
+
+    /** Returns what takes the call off the queue. That may be called repeatedly. */
+    Runnable enqueue() {
+        AtomicBoolean waiting = new AtomicBoolean(true);
+        queued.begin();
+        return () -> {
+            if (waiting.getAndSet(false)) {
+                dequeued.incrementAndGet();
+                queued.end();
+            }
+        };
+    }
+
+    long dequeued() {
+        return dequeued.get();
     }
 
     InFlight queued() {

@@ -24,6 +24,7 @@ import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.config.EnableIntegration;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.messaging.support.GenericMessage;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
 /** A transactional handler behind an adapter with an error channel. The adapter acknowledges unless it gets an exception. */
@@ -53,6 +54,14 @@ class ErrorChannelTest {
         }
     }
 
+    static class Service {
+        @LeaderOnly
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public void store(Executable work) throws Throwable {
+            work.execute();
+        }
+    }
+
     private void lead(String url, ThrowingConsumer<OrderApplication> test) {
         adapter.setOutputChannelName("input");
         adapter.setErrorChannel(errors);
@@ -62,7 +71,8 @@ class ErrorChannelTest {
                         .withPropertyValues("lease.renew-interval=1m")
                         .withUserConfiguration(Integration.class)
                         .withBean("adapter", Adapter.class, () -> adapter)
-                        .withBean(Handler.class),
+                        .withBean(Handler.class)
+                        .withBean(Service.class),
                 test);
     }
 
@@ -103,6 +113,17 @@ class ErrorChannelTest {
             leader.context().getBean(LeaderLease.class).stepDown();
             throw error ? new AssertionError() : new InterruptedException();
         }));
+    }
+
+    @Test
+    void aServiceThatIsCutOffRollsBackToo() {
+        lead(leader -> assertRefused(
+                leader,
+                () -> leader.context().getBean(Service.class).store(() -> {
+                    leader.insert(2);
+                    leader.context().getBean(LeaderLease.class).stepDown();
+                    throw new InterruptedException();
+                })));
     }
 
     @Test

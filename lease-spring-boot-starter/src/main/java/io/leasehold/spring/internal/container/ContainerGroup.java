@@ -223,7 +223,7 @@ public final class ContainerGroup {
     private void awaitQuiet() {
         containers.values().forEach(ManagedContainer::awaitQuiet);
         // Last, because a message can leave calls behind.
-        admission.awaitCalls();
+        admission.awaitCalls(lease.settings().drainTimeout().dividedBy(2));
     }
 
     /** Warns once if the drain timeout has passed. Doesn't call the containers, which might block. */

@@ -31,8 +31,10 @@ import org.springframework.core.annotation.AnnotationUtils;
  * or repeat the call, so a second check follows the last advice. Thread-safe.
  */
 public final class LeaderOnlyAdvice {
-    /** An attribute of an invocation: the result of {@link Admission#queueCall()}. */
-    private static final String QUEUED = LeaderOnlyAdvice.class.getName() + ".queued";
+    /** An attribute of an invocation, which passes through {@code @Async}. */
+    private record Queued(Caller caller, Runnable dequeue) {}
+
+    private static final String QUEUED = Queued.class.getName();
 
     private final LeaderOnlyRegistry registry;
     private final LeaseResolver leases;
@@ -87,15 +89,17 @@ public final class LeaderOnlyAdvice {
     /** Runs before {@code @Async}. The calling work may be acknowledged before the call begins. */
     private @Nullable Object queue(MethodInvocation invocation) throws Throwable {
         LeaderContext caller = LeaderContext.current();
-        if (!caller.isAtWork() || caller.isLate() || !(invocation instanceof ProxyMethodInvocation call)) {
+        if (!caller.isAtWork() || !(invocation instanceof ProxyMethodInvocation call)) {
             return invocation.proceed();
         }
         LeaderOnlyMethod annotated = methodOf(invocation);
-        Runnable dequeue = leases.resolve(annotated).queueCall();
+        Admission admission = leases.resolve(annotated);
+        Runnable dequeue = admission.queueCall();
         if (dequeue == null) {
             throw notHeld(annotated);
         }
-        call.setUserAttribute(QUEUED, dequeue);
+        boolean isOwn = caller.worksFor(admission.leaseName()) && !caller.isLate();
+        call.setUserAttribute(QUEUED, new Queued(isOwn ? Caller.WORK : Caller.QUEUE, dequeue));
         try {
             return call.proceed();
         } catch (Throwable rejected) {
@@ -124,16 +128,16 @@ public final class LeaderOnlyAdvice {
 
     /** Returns false if the call is skipped. A call of other work throws instead, or that work would be acknowledged without it. */
     private boolean begin(MethodInvocation invocation, LeaderOnlyMethod annotated, Admission admission) {
-        Runnable dequeue =
-                invocation instanceof ProxyMethodInvocation call ? (Runnable) call.getUserAttribute(QUEUED) : null;
-        Caller caller = dequeue == null ? callerOf(invocation, annotated, admission) : Caller.QUEUE;
+        Queued queued =
+                invocation instanceof ProxyMethodInvocation call ? (Queued) call.getUserAttribute(QUEUED) : null;
+        Caller caller = queued == null ? callerOf(invocation, annotated, admission) : queued.caller;
         try {
             if (admission.beginCall(caller)) {
                 return true;
             }
         } finally {
-            if (dequeue != null) {
-                dequeue.run();
+            if (queued != null) {
+                queued.dequeue.run();
             }
         }
         if (caller == Caller.WORK
@@ -184,20 +188,16 @@ public final class LeaderOnlyAdvice {
         return proceed(invocation, admission);
     }
 
-    /** A message that fails while its term is ending is delivered again, so no part of it may commit. */
-    private @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
+    /** The next leader repeats work that fails while its term is ending, so no part of it may commit. */
+    private static @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
         try {
             return invocation.proceed();
         } catch (Throwable failure) {
-            if (term.isSurrendering() && ThreadTransaction.isWriting() && receivesMessages(methodOf(invocation))) {
+            if (term.isSurrendering() && ThreadTransaction.isWriting()) {
                 CutOff.rollBack(term);
             }
             throw failure;
         }
-    }
-
-    private boolean receivesMessages(LeaderOnlyMethod method) {
-        return method.isListener() || registry.handlesMessages(method);
     }
 
     private static @Nullable Object proceed(MethodInvocation begun, Admission admission) throws Throwable {
