@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -13,11 +14,11 @@ final class ForEach {
     private final Map<Class<?>, Integer> refusedAt = new ConcurrentHashMap<>();
 
     void run(List<Partition> held, Consumer<Partition> action) {
-        RuntimeException failure = null;
+        Throwable failure = null;
         for (Partition partition : held) {
             try {
                 partition.owned().run(action);
-            } catch (RuntimeException e) {
+            } catch (Throwable e) {
                 if (failure == null) {
                     failure = e;
                 } else if (failure != e) {
@@ -26,8 +27,18 @@ final class ForEach {
             }
         }
         if (failure != null) {
-            throw failure;
+            ForEach.<RuntimeException>rethrow(failure);
         }
+    }
+
+    /** Actions in other languages throw checked exceptions, and their callers expect the same ones. */
+    @SuppressWarnings("unchecked")
+    private static <T extends Throwable> void rethrow(Throwable failure) throws T {
+        // The caller doesn't look for an interrupt among the suppressed exceptions.
+        if (Arrays.stream(failure.getSuppressed()).anyMatch(InterruptedException.class::isInstance)) {
+            Thread.currentThread().interrupt();
+        }
+        throw (T) failure;
     }
 
     /** Begins where the action was refused last. Otherwise an executor with a short queue would never get the higher partitions. */
@@ -39,7 +50,7 @@ final class ForEach {
         for (Partition partition : inTurn) {
             try {
                 partition.owned().submit(executor, action);
-            } catch (RuntimeException e) {
+            } catch (Throwable e) {
                 refusedAt.put(action.getClass(), partition.number());
                 throw e;
             }

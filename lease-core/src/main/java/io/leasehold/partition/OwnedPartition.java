@@ -241,13 +241,13 @@ final class OwnedPartition {
             executor.execute(() -> {
                 try {
                     run(action);
-                } catch (RuntimeException e) {
+                } catch (Throwable e) {
                     LOG.warn("{}: an action of forEach has failed", this, e);
                 } finally {
                     submitted.remove(action.getClass());
                 }
             });
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             submitted.remove(action.getClass());
             throw e;
         }

@@ -308,8 +308,8 @@ public final class Partitions implements AutoCloseable {
     /**
      * Does something for each partition that this instance works on, one after the other. A partition goes to another instance
      * only after the action for it has returned. If the action throws for one partition, it still runs for the
-     * others, and then the exception is thrown. An action that hangs blocks the others; {@link #forEach(Executor, Consumer)}
-     * avoids that.
+     * others, and then the exception is thrown as it is, also a checked exception or an error. An action that hangs blocks the
+     * others; {@link #forEach(Executor, Consumer)} avoids that.
      *
      * @param action what to do; partitions that are to go away meanwhile are left out
      */
