@@ -8,9 +8,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The threads of this process for work that may block, such as a call to a store or to a listener. All leases share them. */
 public final class Workers {
+    private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
     private static final long IDLE_S = 3;
 
     /**
@@ -25,19 +28,32 @@ public final class Workers {
     private Workers() {}
 
     /**
-     * Repeats a round on this thread until it returns false. What a round throws does not end the thread, and is not logged:
-     * with no memory left, even the text of a log line is too much. The next round has to make up for a failed one.
+     * Repeats a round on this thread until it returns false. What a round throws does not end the thread. The first failure
+     * of a streak is logged. The next round has to make up for a failed one.
      *
      * @param round what is repeated; waits by itself
      */
     public static void repeat(BooleanSupplier round) {
         boolean goesOn = true;
+        boolean logged = false;
         while (goesOn) {
             try {
                 goesOn = round.getAsBoolean();
+                logged = false;
             } catch (Throwable e) {
+                logged = logged || tryLog(e);
                 LockSupport.parkNanos(round, REST_NS);
             }
+        }
+    }
+
+    /** With no memory left, even a log line fails. */
+    private static boolean tryLog(Throwable failure) {
+        try {
+            LOG.error("A background task of Leasehold failed; retrying", failure);
+            return true;
+        } catch (Throwable unlogged) {
+            return false;
         }
     }
 
