@@ -321,7 +321,10 @@ public final class FileStateStore implements StateStore {
         private final Set<Long> written = new HashSet<>();
 
         private volatile Map<String, String> last;
-        private long lastSequence;
+
+        /** Read by the thread that renews. */
+        private volatile long lastSequence;
+
         private boolean cleanedUp;
         private long sequence;
 
