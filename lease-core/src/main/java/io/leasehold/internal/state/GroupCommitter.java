@@ -188,30 +188,40 @@ final class GroupCommitter {
         }
     }
 
-    /** Returns false if nothing was left to do. The worker then has to exit. */
+    /**
+     * Writes the queued commits, and then verifies if that was requested before. So new commits can't postpone a verification.
+     * Returns false if nothing was left to do. The worker then has to exit.
+     */
     private boolean writeBatch() {
         List<Commit> batch;
         long verification;
+        boolean verificationDue;
         synchronized (queue) {
             verification = verificationsRequested;
-            if (queue.isEmpty() && verificationsDone == verification) {
+            verificationDue = verificationsDone != verification;
+            if (queue.isEmpty() && !verificationDue) {
                 writing = false;
                 return false;
             }
             batch = new ArrayList<>(queue);
             queue.clear();
         }
-        if (batch.isEmpty()) {
-            verifyNow(verification);
-            return true;
+        if (!batch.isEmpty()) {
+            writeAndAnswer(batch);
         }
+        if (verificationDue) {
+            verifyNow(verification);
+        }
+        return true;
+    }
+
+    private void writeAndAnswer(List<Commit> batch) {
         try {
             write(batch);
             batch.forEach(commit -> commit.done.complete(null));
         } catch (RuntimeException | Error e) {
             batch.forEach(commit -> commit.done.completeExceptionally(e));
         }
-        return true;
     }
 
     private void verifyNow(long ticket) {

@@ -19,6 +19,7 @@ import io.leasehold.state.StateStoreException;
 import io.leasehold.store.StateVersion;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -147,6 +148,37 @@ class GroupCommitterTest {
         assertThat(session.writes.get(1)).hasSize(102).containsEntry("key-99", "1");
         assertThat(state.entries()).isEqualTo(session.writes.get(1));
         assertThat(commits(CommitOutcome.ACKNOWLEDGED)).isEqualTo(101);
+    }
+
+    @Test
+    void commitsThatNeverPauseDoNotHoldBackTheRelease() throws Exception {
+        try (Gate first = new Gate();
+                Gate second = new Gate();
+                Gate third = new Gate()) {
+            Iterator<Gate> gates = List.of(first, second, third).iterator();
+            session.beforeWrite = () -> gates.next().pass();
+            queueCommit();
+            first.awaitReached();
+            queueCommit();
+            assertThat(state.prepareRelease()).isFalse();
+
+            first.open();
+            second.awaitReached();
+            queueCommit();
+            assertThat(state.prepareRelease())
+                    .as("before the commits that preceded it are written")
+                    .isFalse();
+
+            second.open();
+            third.awaitReached();
+            assertThat(state.prepareRelease()).isTrue();
+        }
+    }
+
+    private void queueCommit() {
+        Thread thread = new Thread(new FutureTask<>(() -> state.commit("position", "1"), true));
+        thread.start();
+        await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
     }
 
     @Test
