@@ -13,16 +13,20 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The stores that the application's function makes. */
-final class ConfiguredMemberStore implements MemberStore {
+/** The stores that the application's function makes, from a start to its close. Closes each lease store once. */
+final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     /** If a store can't list its leases, the search ends after this many unused names in a row. */
     private static final int LOOK_AHEAD = 64;
 
@@ -31,7 +35,9 @@ final class ConfiguredMemberStore implements MemberStore {
     private final LeaseSettings settings;
     private final Function<LeaseSettings, Stores> stores;
     private final Consumer<LeaderLease> preparation;
-    private volatile @Nullable Stores first;
+    private final Map<Integer, Stores> members = new ConcurrentHashMap<>();
+    private final Queue<LeaseStore> unclosed = new ConcurrentLinkedQueue<>();
+    private volatile boolean closed;
     private @Nullable Boolean offersRecords;
 
     /** @param preparation called for each member lease before it is started */
@@ -47,16 +53,36 @@ final class ConfiguredMemberStore implements MemberStore {
     }
 
     Stores storesOf(int number) {
-        return number == 0 ? first() : stores.apply(settingsOf(number));
+        Stores found = members.computeIfAbsent(number, unused -> {
+            Stores made = stores.apply(settingsOf(number));
+            unclosed.add(made.lease());
+            return made;
+        });
+        // A poll can outlast the close.
+        if (closed) {
+            close();
+        }
+        return found;
     }
 
     private Stores first() {
-        Stores known = first;
-        if (known == null) {
-            known = stores.apply(settingsOf(0));
-            first = known;
+        return storesOf(0);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        for (LeaseStore store = unclosed.poll(); store != null; store = unclosed.poll()) {
+            close(store);
         }
-        return known;
+    }
+
+    private void close(LeaseStore store) {
+        try {
+            store.close();
+        } catch (Throwable e) {
+            LOG.warn("{}: the store of a member lease can't be closed", settings.name(), e);
+        }
     }
 
     @Override
@@ -90,7 +116,7 @@ final class ConfiguredMemberStore implements MemberStore {
         List<LeaseStore> leases = new ArrayList<>();
         try {
             while (leases.size() < LOOK_AHEAD) {
-                leases.add(storesOf(known + 1 + leases.size()).lease());
+                leases.add(stores.apply(settingsOf(known + 1 + leases.size())).lease());
             }
         } catch (RuntimeException e) {
             LOG.debug("{}: the search for member leases ends early", settings.name(), e);
@@ -103,7 +129,7 @@ final class ConfiguredMemberStore implements MemberStore {
             }
             return known + used;
         } finally {
-            leases.forEach(LeaseStore::close);
+            leases.forEach(this::close);
         }
     }
 

@@ -141,7 +141,6 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
     @Override
     public void leave() {
         lease.close();
-        store.close();
     }
 
     @Override

@@ -38,7 +38,7 @@ interface MemberLease {
      */
     void contend(boolean othersFirst);
 
-    /** Releases the lease, and leaves the election. */
+    /** Releases the lease, and leaves the election. {@link #contend} may follow. */
     void leave();
 
     /**

@@ -84,11 +84,7 @@ final class MemberLeases {
     /** Opens no lease after the close, and then returns false. */
     private boolean openUpTo(int member) {
         while (all.size() <= member && !closed) {
-            MemberLease lease = store.open(all.size(), listener);
-            all.add(lease);
-            if (closed) {
-                lease.leave();
-            }
+            all.add(store.open(all.size(), listener));
         }
         return all.size() > member;
     }

@@ -117,7 +117,8 @@ public final class Partitions implements AutoCloseable {
      * @param settings the settings of the leases behind it, which are named {@code <name>-<number>}
      * @param count how many partitions there are, the same on all instances; 1 to 10,000
      * @param weight how many partitions this instance gets in relation to others; usually 1
-     * @param stores makes the stores of a lease with these settings; the settings' name tells which one
+     * @param stores makes the stores of a lease with these settings; the settings' name tells which one. It is called anew
+     *     after each start and for each check. Each lease store that it returns is closed after its last use
      * @param handler the work
      */
     public Partitions(
@@ -234,17 +235,18 @@ public final class Partitions implements AutoCloseable {
 
     /**
      * Runs {@link LeaderLease#check()} for each lease that an instance has used, and for the one that a further instance would
-     * use. Claims nothing. Calls the function that makes the stores, as a start does.
+     * use. Claims nothing. Makes stores of its own, and closes them.
      *
      * @throws LeaseStoreException if one of the leases can't be used
      */
     public void check() throws LeaseStoreException {
-        ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {});
-        boolean used = true;
-        for (int number = 0; used; number++) {
-            Stores opened = store.storesOf(number);
-            new LeaderLease(store.settingsOf(number), opened.lease(), opened.state()).check();
-            used = number == 0 || opened.lease().read().epoch() > 0;
+        try (ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {})) {
+            boolean used = true;
+            for (int number = 0; used; number++) {
+                Stores opened = store.storesOf(number);
+                new LeaderLease(store.settingsOf(number), opened.lease(), opened.state()).check();
+                used = number == 0 || opened.lease().read().epoch() > 0;
+            }
         }
     }
 
@@ -260,7 +262,7 @@ public final class Partitions implements AutoCloseable {
             lease.joinTransactions(known);
             lease.logWarningsOnly();
         };
-        MemberStore store = new ConfiguredMemberStore(
+        ConfiguredMemberStore store = new ConfiguredMemberStore(
                 settings, stores, defaults.andThen(preparation).andThen(leases::add));
         Supplier<String> said = note;
         // As long as a holder's id, and as unlike any other.
@@ -268,6 +270,7 @@ public final class Partitions implements AutoCloseable {
         Poller next = new Poller(
                 this::setup,
                 setup -> new Rebalancer(setup, () -> new MemberState.Member(id, weight, said.get()), store),
+                store::close,
                 log);
         Poller before = poller;
         if (before != null) {
@@ -450,7 +453,10 @@ public final class Partitions implements AutoCloseable {
                 .orElse(0);
     }
 
-    /** Stops the work on all partitions, waits for that, and lets the other instances take over at once. */
+    /**
+     * Stops the work on all partitions, waits for that, and lets the other instances take over at once. Then closes the lease
+     * stores.
+     */
     @Override
     public void close() {
         Poller now;

@@ -158,9 +158,4 @@ final class PolledLeaseStore implements CachingLeaseStore {
     public String location() {
         return store.location();
     }
-
-    @Override
-    public void close() {
-        store.close();
-    }
 }

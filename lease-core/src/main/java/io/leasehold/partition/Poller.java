@@ -24,6 +24,7 @@ final class Poller {
 
     private final Setup setup;
     private final Rebalancer rebalancer;
+    private final Runnable closeStores;
     private final PartitionLog log;
     private volatile @Nullable String failure;
     private volatile boolean stopped;
@@ -31,9 +32,14 @@ final class Poller {
     private long failingSinceNs;
 
     /** @param setups is given the callback that requests a poll */
-    Poller(Function<Runnable, Setup> setups, Function<Setup, Rebalancer> rebalancers, Logger ownership) {
+    Poller(
+            Function<Runnable, Setup> setups,
+            Function<Setup, Rebalancer> rebalancers,
+            Runnable closeStores,
+            Logger ownership) {
         this.setup = setups.apply(this::requestPoll);
         this.rebalancer = rebalancers.apply(setup);
+        this.closeStores = closeStores;
         this.log = new PartitionLog(setup, ownership);
     }
 
@@ -100,8 +106,16 @@ final class Poller {
         failure = description;
     }
 
-    /** Polls go on while the work stops, so that a partition that hangs doesn't hold back the others. */
     void close() {
+        try {
+            leave();
+        } finally {
+            closeStores.run();
+        }
+    }
+
+    /** Polls go on while the work stops, so that a partition that hangs doesn't hold back the others. */
+    private void leave() {
         MemberLeases leases = rebalancer.leases();
         leases.close();
         CompletableFuture.allOf(leases.all().stream()

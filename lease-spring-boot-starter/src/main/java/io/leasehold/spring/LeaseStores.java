@@ -9,6 +9,7 @@ import io.leasehold.store.LeaseStore;
  * lease.state.store} name. Called once for each lease at startup. With partitions or {@code lease.spread}, it is also called for
  * {@code <name>-0}, {@code <name>-1} and so on, at startup or later. That may include up to 64 names that are never used, so
  * creating a store should be cheap. A store that is {@link AutoCloseable} is closed with the context, after its lease.
+ * The lease stores of {@code <name>-0} and so on are closed when the context stops, and are requested again when it restarts.
  */
 public interface LeaseStores {
 

@@ -49,8 +49,12 @@ final class ConfiguredStores implements LeaseStores {
 
     /** The stores of a member lease after the first. A search for member leases asks for many that are never used. */
     Partitions.Stores ofFurtherMember(LeaseSettings settings) {
-        return new Partitions.Stores(
-                leaseFactory().furtherLeaseStore(settings), stateFactory().furtherStateStore(settings));
+        return new Partitions.Stores(furtherLeaseStore(settings), stateFactory().furtherStateStore(settings));
+    }
+
+    /** Has no startup check. */
+    LeaseStore furtherLeaseStore(LeaseSettings settings) {
+        return leaseFactory().furtherLeaseStore(settings);
     }
 
     /** An instance that always leads reads the lease's id and epoch from the state's store, so that it continues that state. */

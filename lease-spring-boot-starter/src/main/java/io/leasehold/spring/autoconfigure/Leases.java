@@ -19,7 +19,9 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -150,15 +152,33 @@ final class Leases {
         return stores instanceof ConfiguredStores configured ? configured.ofFurtherMember(settings) : stores(settings);
     }
 
+    /**
+     * Partitions close their lease stores, so each further start needs a new one. A store in memory has nothing to close, and a new
+     * one would be empty.
+     */
+    private Supplier<Partitions.Stores> firstStores(LeaseSettings settings, Partitions.Stores first) {
+        AtomicBoolean used = new AtomicBoolean();
+        return () -> used.getAndSet(true) && !first.lease().location().startsWith("memory:")
+                ? new Partitions.Stores(furtherLeaseStore(settings), first.state())
+                : first;
+    }
+
+    private LeaseStore furtherLeaseStore(LeaseSettings settings) {
+        return stores instanceof ConfiguredStores configured
+                ? configured.furtherLeaseStore(settings)
+                : stores.leaseStore(settings);
+    }
+
     private Partitions partitions(
             LeaseSettings shared, int count, Partitions.Stores first, Partitions.Handler handler) {
+        Supplier<Partitions.Stores> firstStores = firstStores(shared.named(shared.name() + FIRST), first);
         Partitions partitions = new Partitions(
                 shared,
                 count,
                 properties.weight(),
                 settings -> {
                     Partitions.Stores own =
-                            settings.name().equals(shared.name() + FIRST) ? first : furtherStores(settings);
+                            settings.name().equals(shared.name() + FIRST) ? firstStores.get() : furtherStores(settings);
                     return properties.store() == Store.NONE
                             ? new Partitions.Stores(new SingleInstanceStore(own.lease(), own.state()), own.state())
                             : own;

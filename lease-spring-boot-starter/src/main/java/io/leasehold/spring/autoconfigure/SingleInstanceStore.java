@@ -70,6 +70,11 @@ final class SingleInstanceStore implements LeaseStore {
         return "this process alone";
     }
 
+    @Override
+    public void close() {
+        configured.close();
+    }
+
     private static LeaseSnapshot free(@Nullable String id, long epoch) {
         LeaseRecord released = new LeaseRecord("nobody", "none", epoch, 1, Duration.ofMillis(1), Instant.EPOCH, true);
         return new LeaseSnapshot(id, epoch, released.toString(), released, released.ttl());
