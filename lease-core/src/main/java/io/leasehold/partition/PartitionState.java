@@ -3,6 +3,7 @@ package io.leasehold.partition;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
 import io.leasehold.internal.state.ForwardingEnlistment;
+import io.leasehold.internal.state.SizeLimited;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The checkpoints of one partition: the entries with its prefix, in its record or in the state of its member lease. Nothing is
  * committed once the work has stopped, not even by a transaction that began before.
  */
-final class PartitionState extends TransactionalState {
+final class PartitionState extends TransactionalState implements SizeLimited {
     private final OwnedPartition partition;
     private final Transactions.TermState stored;
     private final PendingAssignments pending;
@@ -76,6 +77,11 @@ final class PartitionState extends TransactionalState {
     @Override
     public long epoch() {
         return partition.epoch();
+    }
+
+    @Override
+    public long sizeLimit() {
+        return SizeLimited.of(stored);
     }
 
     @Override

@@ -143,6 +143,7 @@ class LeaseEndpointTest {
     void nobodyCanWriteOrReadTheStateUnlessItIsAllowed() throws Exception {
         try (Application leader = leading()) {
             assertThat(post(leader, "/lease/orders", "{}").statusCode()).isEqualTo(405);
+            assertThat(post(leader, "/lease/orders", "{").statusCode()).isEqualTo(405);
             assertThat(leader.get("/leasestate").statusCode()).isEqualTo(404);
             assertThat(leader.get("/leasestate/orders").statusCode()).isEqualTo(404);
             assertThat(leader.lease().isHeld()).isTrue();
@@ -195,6 +196,7 @@ class LeaseEndpointTest {
             HttpResponse<String> unclear = post(leader, "/lease/orders", "{\"rest\":\"soon\"}");
             assertThat(unclear.statusCode()).isEqualTo(400);
             assertThat(unclear.body()).contains("'soon' is not a valid duration");
+            assertThat(post(leader, "/lease/orders", "{").body()).contains("isn't valid JSON");
             assertThat(leader.lease().isHeld()).isTrue();
         }
     }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * The state of one term. The fence is in the store: the {@link StateSession} refuses every write once a higher epoch has opened
  * the state. The checks of the term here only make a commit fail sooner. Thread-safe.
  */
-public final class FencedState extends TransactionalState {
+public final class FencedState extends TransactionalState implements SizeLimited {
     private static final Logger LOG = LoggerFactory.getLogger(FencedState.class);
 
     /** Limited, because the thread holds its connection while it retries, and some writes never succeed. */
@@ -214,6 +214,11 @@ public final class FencedState extends TransactionalState {
             finalVerification = committer.requestVerification();
         }
         return committer.verificationFinished(finalVerification);
+    }
+
+    @Override
+    public long sizeLimit() {
+        return session.sizeLimit();
     }
 
     /** Whether a write or a verification is running. */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
@@ -29,8 +30,14 @@ import org.springframework.util.MimeType;
  * Shows the leases of the application as JSON, and live on a page. With {@code management.endpoint.lease.access=unrestricted}
  * it also makes this instance step down. Reading costs no I/O.
  */
-@WebEndpoint(id = "lease", defaultAccess = Access.READ_ONLY)
+@WebEndpoint(id = LeaseEndpoint.ID, defaultAccess = Access.READ_ONLY)
 final class LeaseEndpoint {
+    static final String ID = "lease";
+
+    /** A body has only a duration, and may say that there is none. */
+    static final RequestRules RULES = new RequestRules(
+            Set.of("rest", "file"), new Selectors("name"), true, Long.MAX_VALUE, 16 * 1024, "Post only the field rest");
+
     /** How long a request waits for the next leader. */
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
 

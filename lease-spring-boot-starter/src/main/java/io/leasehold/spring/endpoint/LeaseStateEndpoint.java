@@ -3,6 +3,8 @@ package io.leasehold.spring.endpoint;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.state.SizeLimited;
+import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.state.LeaderState;
@@ -17,6 +19,7 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
@@ -40,8 +43,13 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 final class LeaseStateEndpoint {
     static final String ID = "leasestate";
 
-    /** The selectors, as parameters. An entry of such a name would take their place, so they are names that no state has. */
-    private static final Set<String> SELECTORS = Set.of("nameOfTheLease", "numberOfThePartition");
+    private static final Selectors SELECTORS = new Selectors("nameOfTheLease", "numberOfThePartition");
+
+    /** An import is copied several times until it is written, so it may fill only this part of the heap. */
+    private static final int HEAP_SHARE = 16;
+
+    /** However short an entry is, its copies take several hundred bytes. */
+    private static final int HEAP_PER_ENTRY = 2048;
 
     private final List<LeaderLifecycle> lifecycles;
     private final List<Partitions> partitioned;
@@ -56,6 +64,29 @@ final class LeaseStateEndpoint {
 
     /** The JSON that was posted. */
     record Posted(Map<String, String> entries) {}
+
+    /** The rules for a request whose path names this lease. Needs no I/O. */
+    RequestRules rulesFor(String name) {
+        long heap = Runtime.getRuntime().maxMemory();
+        long ofHeap = Math.min(heap / HEAP_SHARE, Integer.MAX_VALUE / 2);
+        long ofStore = statesOf(name).mapToLong(SizeLimited::of).findAny().orElse(Long.MAX_VALUE);
+        String remedy = ofStore <= ofHeap
+                ? "That is the limit of the store. Post fewer entries, and leave out whitespace"
+                : "That is 1/" + HEAP_SHARE + " of the heap. Post fewer entries, or enlarge the heap";
+        return new RequestRules(
+                Set.of(), SELECTORS, false, heap / HEAP_PER_ENTRY, (int) Math.min(ofStore, ofHeap), remedy);
+    }
+
+    /** Only an open state knows the limit of its store. */
+    private Stream<LeaderState> statesOf(String name) {
+        Partitions partitions = partitionsOf(name);
+        return partitions != null
+                ? partitions.held().stream().map(Partition::state)
+                : Stream.ofNullable(LeaseEndpoint.find(lifecycles, name))
+                        .filter(LeaderLease::keepsState)
+                        .flatMap(lease -> lease.current().stream())
+                        .map(Lease::state);
+    }
 
     /** By lease, and with the epochs. */
     @ReadOperation
@@ -202,9 +233,10 @@ final class LeaseStateEndpoint {
                 if (!(value instanceof String text)) {
                     throw new InvalidEndpointRequestException("The entry " + key + " is no text", "Post texts only");
                 }
-                posted.put(key, text);
+                if (!SELECTORS.contains(key)) {
+                    posted.put(SELECTORS.unescape(key), text);
+                }
             });
-            posted.keySet().removeAll(SELECTORS);
             SecurityContext security = Objects.requireNonNull(context.resolveArgument(SecurityContext.class));
             return invoker.invoke(new InvocationContext(
                     security,

@@ -1,0 +1,68 @@
+package io.leasehold.spring.endpoint;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.OperationType;
+import org.springframework.boot.actuate.endpoint.web.ExposableWebEndpoint;
+import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
+import org.springframework.http.server.PathContainer;
+import org.springframework.http.server.PathContainer.PathSegment;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Recognizes the requests to Leasehold's endpoints. Lazy, because servlet filters are created before the endpoints. Thread-safe. */
+final class EndpointRoutes {
+    private static final EndpointId LEASE = EndpointId.of(LeaseEndpoint.ID);
+    private static final EndpointId STATE = EndpointId.of(LeaseStateEndpoint.ID);
+
+    /** @param hasBody whether the operation uses the body; otherwise it isn't read */
+    record Route(RequestRules rules, boolean hasBody) {}
+
+    private final SingletonSupplier<PathMappedEndpoints> mapped;
+    private final ObjectProvider<LeaseStateEndpoint> state;
+
+    EndpointRoutes(ObjectProvider<PathMappedEndpoints> endpoints, ObjectProvider<LeaseStateEndpoint> state) {
+        this.mapped =
+                SingletonSupplier.of(() -> endpoints.getIfAvailable(() -> new PathMappedEndpoints("", List.of())));
+        this.state = state;
+    }
+
+    /** Decodes the path as Spring does to find a handler. */
+    @Nullable
+    Route find(String method, PathContainer path) {
+        return find(
+                method,
+                path.elements().stream()
+                        .map(element ->
+                                element instanceof PathSegment segment ? segment.valueToMatch() : element.value())
+                        .collect(Collectors.joining()));
+    }
+
+    /** Null if the request is for another handler. */
+    @Nullable
+    Route find(String method, String path) {
+        if (leaseIn(path, LEASE) != null) {
+            return new Route(LeaseEndpoint.RULES, isWrite(method, LEASE));
+        }
+        String lease = leaseIn(path, STATE);
+        LeaseStateEndpoint endpoint = lease == null ? null : state.getIfAvailable();
+        return lease == null || endpoint == null ? null : new Route(endpoint.rulesFor(lease), isWrite(method, STATE));
+    }
+
+    /** The segment after the endpoint's own path. Empty if there is none, and null if the path is elsewhere. */
+    private @Nullable String leaseIn(String path, EndpointId id) {
+        String root = mapped.obtain().getPath(id);
+        if (root == null || !(path.equals(root) || path.startsWith(root + "/"))) {
+            return null;
+        }
+        return path.equals(root) ? "" : path.substring(root.length() + 1).split("/", 2)[0];
+    }
+
+    private boolean isWrite(String method, EndpointId id) {
+        return method.equals("POST")
+                && mapped.obtain().getEndpoint(id) instanceof ExposableWebEndpoint endpoint
+                && endpoint.getOperations().stream().anyMatch(operation -> operation.getType() == OperationType.WRITE);
+    }
+}

@@ -1,0 +1,119 @@
+package io.leasehold.spring.endpoint;
+
+import java.io.ByteArrayInputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.InvalidMediaTypeException;
+import org.springframework.http.MediaType;
+import org.springframework.util.StringUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * What the actuator may see of a request. It would read any body whole, and let the body and the query replace the variables of the
+ * path.
+ *
+ * @param parameters the query parameters that it sees
+ * @param allowsNull whether a posted value may be null
+ * @param mostFields how many entries the heap has room for
+ * @param limit the most bytes of a body
+ * @param remedy what to do about a larger one
+ */
+record RequestRules(
+        Set<String> parameters, Selectors selectors, boolean allowsNull, long mostFields, int limit, String remedy) {
+
+    /** @param bytes negative if the length isn't known */
+    void checkLength(long bytes) throws RefusedRequestException {
+        if (bytes > limit) {
+            throw tooLarge();
+        }
+    }
+
+    RefusedRequestException tooLarge() {
+        return RefusedRequestException.tooLarge("The body has more than " + limit + " bytes. " + remedy);
+    }
+
+    /** Returns the body for the actuator, in which no field has the name of a selector. */
+    byte[] check(byte[] body, @Nullable String contentType) throws RefusedRequestException {
+        checkLength(body.length);
+        Charset charset = charsetOf(contentType);
+        Map<String, @Nullable String> fields = parse(body, charset);
+        if (fields.keySet().stream().noneMatch(selectors::needsEscape)) {
+            return body;
+        }
+        return JsonMapper.shared()
+                .writer()
+                .with(JsonWriteFeature.ESCAPE_NON_ASCII)
+                .writeValueAsString(fields)
+                .getBytes(charset);
+    }
+
+    private static Charset charsetOf(@Nullable String contentType) throws RefusedRequestException {
+        try {
+            Charset named = StringUtils.hasText(contentType)
+                    ? MediaType.parseMediaType(contentType).getCharset()
+                    : null;
+            return named == null ? StandardCharsets.UTF_8 : named;
+        } catch (InvalidMediaTypeException e) {
+            throw RefusedRequestException.invalid(e.getMessage() + ". Send application/json");
+        }
+    }
+
+    /** The keys of the result are escaped. */
+    private Map<String, @Nullable String> parse(byte[] body, Charset charset) throws RefusedRequestException {
+        // From bytes, Jackson also recognizes UTF-16 and a byte order mark.
+        try (JsonParser parser = charset.equals(StandardCharsets.UTF_8)
+                ? JsonMapper.shared().createParser(body)
+                : JsonMapper.shared().createParser(new InputStreamReader(new ByteArrayInputStream(body), charset))) {
+            return parser.nextToken() == null ? Map.of() : fields(parser);
+        } catch (JacksonException e) {
+            TokenStreamLocation at = e.getLocation();
+            throw RefusedRequestException.invalid("The body isn't valid JSON"
+                    + (at == null ? "" : " in line " + at.getLineNr() + ", column " + at.getColumnNr()) + ": "
+                    + e.getOriginalMessage() + ". Look for a trailing comma or missing quotes");
+        }
+    }
+
+    private Map<String, @Nullable String> fields(JsonParser parser) throws RefusedRequestException {
+        if (!parser.hasToken(JsonToken.START_OBJECT)) {
+            throw RefusedRequestException.invalid("The body isn't a JSON object. Post one with strings as its values");
+        }
+        Map<String, @Nullable String> fields = new LinkedHashMap<>();
+        for (String key = parser.nextName(); key != null; key = parser.nextName()) {
+            fields.put(selectors.escape(key), value(key, parser));
+            if (fields.size() > mostFields) {
+                throw RefusedRequestException.tooLarge("The body has more than " + mostFields
+                        + " entries, which is too many for the heap. Post fewer entries, or enlarge the heap");
+            }
+        }
+        if (parser.nextToken() != null) {
+            throw RefusedRequestException.invalid("The body goes on after its JSON object. Post only one");
+        }
+        return fields;
+    }
+
+    /** As in the actuator, a number or a boolean becomes its text. */
+    private @Nullable String value(String key, JsonParser parser) throws RefusedRequestException {
+        JsonToken token = parser.nextToken();
+        String wrong = switch (token) {
+            case START_ARRAY -> "an array";
+            case START_OBJECT -> "an object";
+            case VALUE_NULL -> allowsNull ? null : "null";
+            default -> null;
+        };
+        if (wrong != null) {
+            throw RefusedRequestException.invalid("The value of '" + StringUtils.truncate(key) + "' is " + wrong
+                    + ". Post a string, or leave it out");
+        }
+        return token == JsonToken.VALUE_NULL ? null : parser.getString();
+    }
+}

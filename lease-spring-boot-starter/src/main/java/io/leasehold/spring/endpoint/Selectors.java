@@ -1,0 +1,36 @@
+package io.leasehold.spring.endpoint;
+
+import java.util.Set;
+
+/**
+ * The names of an operation's path variables. The actuator merges them with the posted fields, and a field of the same name wins.
+ * So such a field gets a leading underscore on its way through the actuator.
+ */
+record Selectors(Set<String> names) {
+    private static final String ESCAPE = "_";
+
+    Selectors(String... names) {
+        this(Set.of(names));
+    }
+
+    boolean contains(String key) {
+        return names.contains(key);
+    }
+
+    /** Also true for a key that looks like an escaped one. */
+    boolean needsEscape(String key) {
+        int start = 0;
+        while (key.startsWith(ESCAPE, start)) {
+            start++;
+        }
+        return contains(key.substring(start));
+    }
+
+    String escape(String key) {
+        return needsEscape(key) ? ESCAPE + key : key;
+    }
+
+    String unescape(String key) {
+        return key.startsWith(ESCAPE) && needsEscape(key) ? key.substring(1) : key;
+    }
+}
