@@ -130,16 +130,26 @@ public final class ContainerGroup {
     /** Holds the containers back and, on the leader, supervises them. Uses a worker thread, because a container may block. */
     void reconcile() {
         if (!containers.isEmpty() && reconciling.compareAndSet(false, true)) {
-            workers.execute(() -> {
-                try {
-                    holdBack();
-                    supervise();
-                } catch (RuntimeException e) {
-                    LOG.warn("Lease {}: can't hold back or check a listener container; retrying", name(), e);
-                } finally {
-                    reconciling.set(false);
-                }
-            });
+            try {
+                workers.execute(this::reconcileNow);
+            } catch (RuntimeException | Error e) {
+                reconciling.set(false);
+                LOG.warn(
+                        "Lease {}: no thread is left to check the listener containers; retrying. {}",
+                        name(),
+                        e.toString());
+            }
+        }
+    }
+
+    private void reconcileNow() {
+        try {
+            holdBack();
+            supervise();
+        } catch (RuntimeException e) {
+            LOG.warn("Lease {}: can't hold back or check a listener container; retrying", name(), e);
+        } finally {
+            reconciling.set(false);
         }
     }
 

@@ -12,6 +12,7 @@ import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -208,15 +209,27 @@ public final class ManagedLease {
         }
     }
 
-    /** Closes the lease on a worker thread. */
-    public synchronized CompletableFuture<Void> closeAsync() {
-        reopenAfterClose = false;
-        if (!closing && isRunning()) {
+    /** Closes the lease on a worker thread, or on this thread if no worker can be started. */
+    public CompletableFuture<Void> closeAsync() {
+        return closeAsync(WORKERS);
+    }
+
+    CompletableFuture<Void> closeAsync(Executor workers) {
+        CompletableFuture<Void> done;
+        synchronized (this) {
+            reopenAfterClose = false;
+            done = closed;
+            if (closing || !isRunning()) {
+                return done;
+            }
             closing = true;
-            CompletableFuture<Void> done = closed;
-            WORKERS.execute(() -> close(done));
         }
-        return closed;
+        try {
+            workers.execute(() -> close(done));
+        } catch (RuntimeException | Error e) {
+            close(done);
+        }
+        return done;
     }
 
     private void close(CompletableFuture<Void> done) {
