@@ -118,7 +118,7 @@ final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
             while (leases.size() < LOOK_AHEAD) {
                 leases.add(stores.apply(settingsOf(known + 1 + leases.size())).lease());
             }
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             LOG.debug("{}: the search for member leases ends early", settings.name(), e);
         }
         try {
@@ -136,7 +136,7 @@ final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     private List<LeaseSnapshot> readWhilePossible(List<LeaseStore> leases) {
         try {
             return first().lease().readAll(leases);
-        } catch (LeaseStoreException | RuntimeException e) {
+        } catch (Exception e) {
             LOG.debug("{}: reading the member leases one by one", settings.name(), e);
         }
         List<LeaseSnapshot> found = new ArrayList<>();
@@ -144,7 +144,7 @@ final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
             for (LeaseStore lease : leases) {
                 found.add(lease.read());
             }
-        } catch (LeaseStoreException | RuntimeException e) {
+        } catch (Exception e) {
             LOG.debug("{}: the search for member leases ends early", settings.name(), e);
         }
         return found;

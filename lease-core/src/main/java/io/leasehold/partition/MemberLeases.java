@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.partition.MemberLease.Term;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -118,8 +119,8 @@ final class MemberLeases {
                 store.readLeases(leases);
             }
             return null;
-        } catch (RuntimeException e) {
-            return e;
+        } catch (Exception e) {
+            return Failures.unchecked(e);
         }
     }
 
@@ -139,7 +140,7 @@ final class MemberLeases {
                 LOG.info("{}: further instances can join again", setup.name());
             }
             spareFails = false;
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             if (!spareFails) {
                 LOG.warn(
                         "{}: the lease {}-{} can't be read, so no further instance can join; retrying. The instances that"

@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.partition.MemberLease.Heartbeat;
 import io.leasehold.partition.MemberLease.Term;
 import io.leasehold.partition.MemberState.Offer;
@@ -113,9 +114,9 @@ final class MemberReader {
                         || (readsAll && !heartbeat.vacant())) {
                     known.put(member, new Known(MemberState.parse(lease.readState()), heartbeat, true));
                 }
-            } catch (RuntimeException e) {
+            } catch (Exception e) {
                 known.put(member, new Known(before.state, null, false));
-                failures.put(member, e);
+                failures.put(member, Failures.unchecked(e));
                 // Only the acknowledged state says which assignments a term has already written.
                 terms.remove(member);
             }

@@ -160,7 +160,7 @@ final class PartitionState extends TransactionalState implements SizeLimited {
         Transactions.Ending ending;
         try {
             ending = pending.repeat(prefixed(entries), all -> join.apply(all, prefixed(removals)));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             commits.end();
             partition.joinFailed();
             throw e;

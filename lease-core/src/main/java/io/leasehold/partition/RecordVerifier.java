@@ -52,7 +52,7 @@ final class RecordVerifier {
             if (samples.stream().anyMatch(RecordVerifier::isMissing)) {
                 open.forEach(RecordVerifier::rewrite);
             }
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             LOG.debug("{}: the partition records can't be verified", setup.name(), e);
         } finally {
             running.set(false);
@@ -76,7 +76,7 @@ final class RecordVerifier {
             if (opened != null) {
                 opened.fencedState().commitAlone(Map.of(), Set.of());
             }
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             LOG.debug("{}: the record can't be written again", partition, e);
         }
     }

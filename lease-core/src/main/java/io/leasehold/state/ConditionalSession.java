@@ -235,7 +235,7 @@ final class ConditionalSession implements StateSession {
             if (next == null && !database.fence(transaction, limit, opened)) {
                 throw refused(store.read());
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             restore(transaction);
             throw e;
         }

@@ -50,7 +50,7 @@ public final class CrashDetectors {
             try {
                 String name = detector.process();
                 names.append(names.isEmpty() ? "" : " ").append(name);
-            } catch (Exception e) {
+            } catch (Throwable e) {
                 LOG.debug("{} has no name for this process; others wait for the ttl if it crashes", detector, e);
             }
         }
@@ -66,7 +66,7 @@ public final class CrashDetectors {
                         return true;
                     }
                 }
-            } catch (Exception e) {
+            } catch (Throwable e) {
                 LOG.debug("{} can't determine whether the leader's process has ended", detector, e);
             }
         }

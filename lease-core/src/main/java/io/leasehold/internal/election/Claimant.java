@@ -9,6 +9,7 @@ import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashMonitor;
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.internal.term.TermHistory;
 import io.leasehold.state.StateFenceException;
@@ -133,7 +134,7 @@ final class Claimant {
         try {
             outcome = candidate.store().replace(found, record);
             candidate.memory().sawEpoch(record.epoch());
-        } catch (LeaseStoreException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             observation.end(Outcome.FAILED, e);
             throw e;
         } finally {
@@ -165,8 +166,8 @@ final class Claimant {
             LOG.info("Lease {}: epoch {} given up: {}", name, claim.epoch(), e.getMessage());
             candidate.memory().sawEpoch(e.foundEpoch());
             return drop(claim, Outcome.FENCED, e);
-        } catch (RuntimeException e) {
-            return retryLater(claim, e);
+        } catch (Exception e) {
+            return retryLater(claim, Failures.unchecked(e));
         }
         stores.setOpenFailure(null);
         if (hasExpired(claim)) {

@@ -108,7 +108,7 @@ public final class Election {
             long delayNs = tryAcquire();
             storeSucceeded();
             return delayNs;
-        } catch (LeaseStoreException | RuntimeException e) {
+        } catch (Exception e) {
             // A failure of either store never means that the lease is free.
             return storeFailed(e);
         } finally {

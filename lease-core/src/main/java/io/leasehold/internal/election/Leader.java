@@ -117,7 +117,7 @@ final class Leader {
         Scope scope = renewal.enter();
         try {
             return readAndWrite(verifyRead);
-        } catch (LeaseStoreException | RuntimeException e) {
+        } catch (Exception e) {
             renewal.failed(e);
             return backOff(e);
         } finally {
@@ -246,7 +246,7 @@ final class Leader {
         }
         try {
             return writeRelease(reason);
-        } catch (LeaseStoreException | RuntimeException e) {
+        } catch (Exception e) {
             releaseFailure = e;
             long waitNs = candidate.backOffNs(e);
             nextWriteAtNs = clock.nanoTime() + waitNs;

@@ -80,7 +80,7 @@ public final class StoreValidator {
             knowsState |= head.leaseId() != null;
             readFailure = null;
             return head;
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             readFailure = Failures.describe(e);
             throw e;
         }
@@ -90,7 +90,7 @@ public final class StoreValidator {
     long stateEpochIfReadable() {
         try {
             return readStateHead().epoch();
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             LOG.debug(
                     "Lease {}: the state can't be read yet; it is read again before a claim", candidate.leaseName(), e);
             return 0;

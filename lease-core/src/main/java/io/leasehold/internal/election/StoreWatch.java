@@ -58,7 +58,7 @@ final class StoreWatch {
         Closeable opened = null;
         try {
             opened = store.watch(onChange);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             if (!failed) {
                 LOG.warn(
                         "{} gives no notifications of changes yet; it is read every renew interval instead",

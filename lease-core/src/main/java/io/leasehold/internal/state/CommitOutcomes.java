@@ -72,7 +72,7 @@ final class CommitOutcomes {
         setHealth(commitFailure);
     }
 
-    void verificationFailed(RuntimeException cause) {
+    void verificationFailed(Exception cause) {
         setHealth("The state could not be verified: " + Failures.describe(cause));
     }
 

@@ -129,7 +129,7 @@ public final class FencedState extends TransactionalState implements SizeLimited
         } catch (StateFenceException e) {
             outcomes.fenced(e, 1);
             throw e;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             outcomes.failedInTransaction(e);
             throw e;
         }
@@ -141,7 +141,7 @@ public final class FencedState extends TransactionalState implements SizeLimited
             if (write.ended(committed) && !change.isEmpty()) {
                 outcomes.acknowledged(1);
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             staleBecause = "the outcome of a transaction is not known";
             outcomes.transactionUnknown();
             throw e;
@@ -161,7 +161,7 @@ public final class FencedState extends TransactionalState implements SizeLimited
     public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
         try {
             commitWithRetries(new StateChange(entries, removals));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             staleBecause = "the checkpoint of a committed transaction was not written";
             term.drain(SurrenderReason.STATE_UNAVAILABLE);
             throw e;

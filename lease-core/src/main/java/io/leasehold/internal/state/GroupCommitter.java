@@ -219,7 +219,7 @@ final class GroupCommitter {
         try {
             write(batch);
             batch.forEach(commit -> commit.done.complete(null));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             batch.forEach(commit -> commit.done.completeExceptionally(e));
         }
     }
@@ -230,7 +230,7 @@ final class GroupCommitter {
             outcomes.verified();
         } catch (StateFenceException e) {
             outcomes.fenced(e, 0);
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             LOG.debug("{}: the state could not be verified; retrying with the next renewal", term, e);
             outcomes.verificationFailed(e);
         } finally {
@@ -252,7 +252,7 @@ final class GroupCommitter {
         } catch (StateFenceException e) {
             outcomes.fenced(e, batch.size());
             throw e;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             outcomes.failed(e, batch.size());
             throw e;
         }
@@ -267,7 +267,7 @@ final class GroupCommitter {
         try {
             session.write(change);
             outcome = Outcome.ACKNOWLEDGED;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             outcome = e instanceof StateFenceException ? Outcome.FENCED : Outcome.FAILED;
             failure = e;
             throw e;

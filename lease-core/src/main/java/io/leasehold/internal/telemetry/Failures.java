@@ -14,6 +14,11 @@ public final class Failures {
         return fromStore ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
+    /** A store in another language can throw a checked exception that it doesn't declare. */
+    public static RuntimeException unchecked(Exception failure) {
+        return failure instanceof RuntimeException same ? same : new StateStoreException(describe(failure), failure);
+    }
+
     /** Logs an error and never throws, even if the heap is full. */
     public static void log(Logger log, String message, Throwable failure) {
         try {
