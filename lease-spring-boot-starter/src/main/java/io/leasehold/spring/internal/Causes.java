@@ -2,6 +2,7 @@ package io.leasehold.spring.internal;
 
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.springframework.core.NestedExceptionUtils;
 
 /** Searches the causes of an exception. */
 public final class Causes {
@@ -9,6 +10,11 @@ public final class Causes {
     private static final int MAX_DEPTH = 100;
 
     private Causes() {}
+
+    /** The class name of the root cause. For logs, because an exception's message may quote an event or a message. */
+    public static String rootType(Throwable failure) {
+        return NestedExceptionUtils.getMostSpecificCause(failure).getClass().getName();
+    }
 
     /**
      * Whether a failure or one of its causes has a type.

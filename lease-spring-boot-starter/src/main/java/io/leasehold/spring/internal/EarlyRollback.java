@@ -14,7 +14,6 @@ import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /**
  * Fails the commit of a transaction that the database has already rolled back. After a deadlock, MySQL and MariaDB go on with a
@@ -23,9 +22,6 @@ import org.springframework.util.ClassUtils;
 public final class EarlyRollback implements TransactionSynchronization {
 
     private static final int NO_SUCH_SAVEPOINT = 1305;
-
-    private static final boolean HAS_JDBC = ClassUtils.isPresent(
-            "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport", EarlyRollback.class.getClassLoader());
 
     private final Connection connection;
     private final long rollbacksBefore;
@@ -49,7 +45,7 @@ public final class EarlyRollback implements TransactionSynchronization {
 
     /** Does nothing on other databases. Leaves a proxy alone, which may select its database only with the first statement. */
     public static void detectIn(TransactionStatus transaction) {
-        if (HAS_JDBC
+        if (ThreadTransaction.HAS_JDBC
                 && ThreadTransaction.isWriting()
                 && transaction instanceof DefaultTransactionStatus status
                 && status.isNewTransaction()

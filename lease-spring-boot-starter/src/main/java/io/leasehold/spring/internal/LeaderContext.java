@@ -5,7 +5,6 @@ import io.leasehold.NotHolderException;
 import io.leasehold.state.Transactions;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +53,12 @@ public final class LeaderContext {
 
     /** Whether this is a message or a call of the lease, or is nested in one. */
     public boolean worksFor(String lease) {
-        return Stream.iterate(work, Objects::nonNull, Work::outer)
-                .anyMatch(each -> each.of.term().name().equals(lease));
+        for (Work each = work; each != null; each = each.outer) {
+            if (each.of.term().name().equals(lease)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Whether the work has joined a draining term from another thread. It admits no further threads, so that the drain ends. */

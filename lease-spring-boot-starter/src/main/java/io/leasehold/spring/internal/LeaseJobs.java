@@ -20,12 +20,18 @@ public final class LeaseJobs {
 
         boolean isCancelled();
 
-        boolean hasUnwrittenRecord();
-
-        /** Repeats a failed write of the record. May block, and doesn't throw. */
-        void writeRecord(Lease term);
+        History history();
 
         JobStatus status();
+    }
+
+    /** The record of one job. */
+    public interface History {
+        /** Whether the last write of the record has failed. */
+        boolean isUnwritten();
+
+        /** Retries that write, unless a run is about to write the record. May block, and doesn't throw. */
+        void storeAgain(Lease term);
     }
 
     private final Map<String, Entry> jobs = new ConcurrentSkipListMap<>();
@@ -57,13 +63,15 @@ public final class LeaseJobs {
 
     /** Writes the records that an outage has kept from being written. May block. */
     public void writeRecords(Lease current) {
-        jobs.values().forEach(job -> job.writeRecord(current));
+        jobs.values().forEach(job -> job.history().storeAgain(current));
     }
 
     /** The same for the current term, on a worker. To be called periodically. */
     public void writeRecordsOn(Executor workers) {
         Lease current = term;
-        if (current != null && jobs.values().stream().anyMatch(Entry::hasUnwrittenRecord) && write.isDone()) {
+        if (current != null
+                && jobs.values().stream().anyMatch(job -> job.history().isUnwritten())
+                && write.isDone()) {
             write = CompletableFuture.runAsync(() -> writeRecords(current), workers);
         }
     }

@@ -9,6 +9,10 @@ public final class ThreadTransaction {
             "org.springframework.transaction.support.TransactionSynchronizationManager",
             ThreadTransaction.class.getClassLoader());
 
+    public static final boolean HAS_JDBC = ClassUtils.isPresent(
+            "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
+            ThreadTransaction.class.getClassLoader());
+
     private ThreadTransaction() {}
 
     /** Whether there is one that is synchronized with the thread, so that a commit of the state would join it. */

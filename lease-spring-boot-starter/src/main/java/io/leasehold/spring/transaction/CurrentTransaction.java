@@ -10,6 +10,7 @@ import org.springframework.core.Ordered;
 import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
@@ -71,6 +72,11 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     /** Whether Spring has suspended its callbacks. Another manager does that too, and leaves the transaction itself open. */
     boolean isSuspended() {
         return suspended;
+    }
+
+    /** Whether it is among the thread's synchronizations, which must be active. Spring removes it before {@code afterCompletion}. */
+    boolean isRegistered() {
+        return TransactionSynchronizationManager.getSynchronizations().contains(this);
     }
 
     /** Joins the state to this transaction, unless it has already joined. */

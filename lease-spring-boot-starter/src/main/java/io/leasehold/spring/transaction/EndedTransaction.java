@@ -9,10 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -24,17 +22,11 @@ final class EndedTransaction {
     private static final Set<String> SCOPES =
             Set.of(TransactionAspectSupport.class.getName(), TransactionTemplate.class.getName());
 
-    private static final boolean HAS_JDBC = ClassUtils.isPresent(
-            "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
-            EndedTransaction.class.getClassLoader());
-
     private EndedTransaction() {}
 
     /** Refuses a checkpoint of code that believes to be in a transaction. */
     static void requireNotJoined(CurrentTransaction ended) {
-        if (ThreadTransaction.isActive()
-                && (!TransactionSynchronizationManager.getSynchronizations().contains(ended)
-                        || isInScopeOfAfterCommit())) {
+        if (ThreadTransaction.isActive() && (!ended.isRegistered() || isInScopeOfAfterCommit())) {
             throw refusal();
         }
     }
@@ -52,7 +44,7 @@ final class EndedTransaction {
         if (ended.isOutcomeUnknown() || (ended.isOrm() && hasUnflushedEntities(ended))) {
             throw refusal();
         }
-        if (HAS_JDBC
+        if (ThreadTransaction.HAS_JDBC
                 && ended.transaction() instanceof JdbcTransactionObjectSupport jdbc
                 && jdbc.hasConnectionHolder()) {
             commit(jdbc.getConnectionHolder().getConnection());

@@ -107,17 +107,13 @@ final class TransactionStack {
             if (!innermost.transaction.hasEnded()) {
                 return innermost.transaction;
             }
-            if (innermost.isBound() || isRegistered(innermost.transaction)) {
+            if (innermost.isBound() || innermost.transaction.isRegistered()) {
                 return null;
             }
         }
         CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true));
         push(unnoticed, Map.of(), false);
         return unnoticed;
-    }
-
-    private static boolean isRegistered(CurrentTransaction transaction) {
-        return TransactionSynchronizationManager.getSynchronizations().contains(transaction);
     }
 
     /**

@@ -4,6 +4,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.Causes;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
@@ -13,7 +14,6 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.NestedExceptionUtils;
 
 /** Admits and counts the messages of one container. Admits every message until the container joins a group. Thread-safe. */
 public final class MessageGate {
@@ -92,13 +92,9 @@ public final class MessageGate {
 
     private void refuse(ContainerGroup current, BooleanSupplier containerRunning) {
         Throwable failure = FAILURE.get();
-        // Without the exception's message, which may quote the contents.
         String reason = failure == null
                 ? "Listener " + name + " received a message while this process does not hold the lease"
-                : "Listener " + name + " failed with "
-                        + NestedExceptionUtils.getMostSpecificCause(failure)
-                                .getClass()
-                                .getName() + " while its term was ending";
+                : "Listener " + name + " failed with " + Causes.rootType(failure) + " while its term was ending";
         if (refusing.compareAndSet(false, true)) {
             LOG.warn("{}; {} is refused", reason, failure == null ? "it" : "the message");
         }

@@ -102,13 +102,8 @@ final class CatchUpJob implements LeaseJobs.Entry {
     }
 
     @Override
-    public boolean hasUnwrittenRecord() {
-        return history.isUnwritten();
-    }
-
-    @Override
-    public void writeRecord(Lease current) {
-        history.storeAgain(current);
+    public LeaseJobs.History history() {
+        return history;
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.LeaseJobs;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The record of one job in the current term, and the counts of its runs. Thread-safe. A status never waits for I/O. */
-final class JobHistory {
+final class JobHistory implements LeaseJobs.History {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     /** A record from further ahead would block the job until then. */
@@ -150,14 +151,6 @@ final class JobHistory {
         return joined != null && joined.format().equals(stored(current));
     }
 
-    void notRepeated(Lease current, Instant time) {
-        LOG.warn(
-                "{}: the run of the job {} for {} has completed despite an exception, and isn't retried",
-                current,
-                name,
-                time);
-    }
-
     /**
      * Counts a run, and stores its record unless its transaction has done so. The transaction decides whether the run is
      * complete: it can commit despite an exception, and roll back without one.
@@ -241,12 +234,13 @@ final class JobHistory {
         }
     }
 
-    boolean isUnwritten() {
+    @Override
+    public boolean isUnwritten() {
         return unwritten;
     }
 
-    /** Repeats a failed write, unless a run is going to write the record. May block. */
-    void storeAgain(Lease current) {
+    @Override
+    public void storeAgain(Lease current) {
         synchronized (writing) {
             if (unwritten && current.isHeld() && isIdleIn(current)) {
                 try {

@@ -116,13 +116,8 @@ final class RegularJob implements LeaseJobs.Entry {
     }
 
     @Override
-    public boolean hasUnwrittenRecord() {
-        return history.isUnwritten();
-    }
-
-    @Override
-    public void writeRecord(Lease current) {
-        history.storeAgain(current);
+    public LeaseJobs.History history() {
+        return history;
     }
 
     @Override

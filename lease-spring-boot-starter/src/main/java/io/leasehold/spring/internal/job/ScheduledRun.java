@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
+import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.CutOff;
 import io.leasehold.spring.internal.EarlyRollback;
 import io.leasehold.spring.internal.ThreadTransaction;
@@ -8,6 +9,8 @@ import java.time.Instant;
 import java.util.function.BooleanSupplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /**
@@ -15,6 +18,7 @@ import org.springframework.aop.ProxyMethodInvocation;
  * {@code @Retryable}. Used by one thread at a time.
  */
 public final class ScheduledRun {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
     private static final String ATTRIBUTE = ScheduledRun.class.getName();
     private static final ThreadLocal<@Nullable Instant> TIME = new ThreadLocal<>();
 
@@ -69,7 +73,11 @@ public final class ScheduledRun {
     public boolean hasSucceeded(Lease term) {
         succeeded |= returned && history.hasCommitted(term, joined);
         if (succeeded) {
-            history.notRepeated(term, time);
+            LOG.warn(
+                    "{}: the run of the job {} for {} has completed despite an exception, and isn't retried",
+                    term,
+                    history.name(),
+                    time);
         }
         return succeeded;
     }

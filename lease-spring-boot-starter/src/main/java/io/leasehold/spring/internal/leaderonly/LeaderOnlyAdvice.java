@@ -71,8 +71,8 @@ public final class LeaderOnlyAdvice {
         if (bean instanceof Advised proxy
                 && !proxy.isFrozen()
                 && proxy.indexOf(beforeQueue) < 0
-                && AopUtils.canApply(beforeQueue, AopUtils.getTargetClass(bean))
-                && isGuarded(bean)) {
+                && isGuarded(bean)
+                && AopUtils.canApply(beforeQueue, AopUtils.getTargetClass(bean))) {
             proxy.addAdvisor(0, beforeQueue);
         }
     }

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.internal.Causes;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
@@ -13,6 +14,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Events that commit together if they can, and otherwise one by one. An event that fails alone is set aside after its rollback.
@@ -20,9 +23,18 @@ import org.jspecify.annotations.Nullable;
  * @param reading has admitted this batch, and handles no other event meanwhile
  */
 record EventBatch<E>(
-        StreamReading reading, Function<E, String> position, Consumer<E> work, BiConsumer<E, Exception> setAside) {
+        StreamReading reading,
+        String description,
+        Function<E, String> position,
+        Consumer<E> work,
+        BiConsumer<E, Exception> setAside) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
 
     void handle(List<E> events) {
+        if (events.isEmpty()) {
+            return;
+        }
         E last = events.get(events.size() - 1);
         String next = Objects.requireNonNull(position.apply(last), "The event has no position");
         Exception failure = attempt(next, () -> events.forEach(work));
@@ -31,7 +43,10 @@ record EventBatch<E>(
         }
         if (events.size() == 1) {
             reading.commit(next, () -> setAside.accept(last, failure));
-            reading.logSetAside(failure);
+            LOG.warn(
+                    "{}: the application has set aside an event that failed with {}",
+                    description,
+                    Causes.rootType(failure));
         } else {
             events.forEach(event -> handle(List.of(event)));
         }

@@ -19,7 +19,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.NestedExceptionUtils;
 
 /** One call of {@link LeaderStream#read}, on a thread of its own. Once it has ended, it commits nothing more. Thread-safe. */
 final class StreamReading implements LeaderStream.Reading {
@@ -125,12 +124,7 @@ final class StreamReading implements LeaderStream.Reading {
     @Override
     public <E> void handle(
             List<E> events, Function<E, String> position, Consumer<E> work, BiConsumer<E, Exception> setAside) {
-        runEvent(() -> {
-            List<E> batch = List.copyOf(events);
-            if (!batch.isEmpty()) {
-                new EventBatch<>(this, position, work, setAside).handle(batch);
-            }
-        });
+        runEvent(() -> new EventBatch<>(this, description, position, work, setAside).handle(List.copyOf(events)));
     }
 
     /** Runs one transaction of the current event or batch. */
@@ -145,14 +139,6 @@ final class StreamReading implements LeaderStream.Reading {
         bean.handled.increment();
         moved = true;
         markActive();
-    }
-
-    /** Omits the exception's message, which may quote the event. */
-    void logSetAside(Exception failure) {
-        LOG.warn(
-                "{}: the application has set aside an event that failed with {}",
-                description,
-                NestedExceptionUtils.getMostSpecificCause(failure).getClass().getName());
     }
 
     @Override

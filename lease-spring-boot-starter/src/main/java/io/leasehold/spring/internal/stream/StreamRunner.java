@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.internal.Causes;
 import io.leasehold.spring.internal.Waits;
 import io.leasehold.spring.internal.stream.StreamReading.End;
 import io.leasehold.spring.internal.stream.StreamReading.Ending;
@@ -11,7 +12,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.backoff.BackOffExecution;
 
 /**
@@ -180,9 +180,7 @@ final class StreamRunner {
         Throwable cause = ending.cause();
         if (cause != null) {
             return (ending.end() == End.EVENT_FAILED ? "an event failed with " : "read() threw ")
-                    + NestedExceptionUtils.getMostSpecificCause(cause)
-                            .getClass()
-                            .getName();
+                    + Causes.rootType(cause);
         }
         return ending.end() == End.SILENT
                 ? "no event or keep-alive within lease.silence-timeout, " + bean.lease.silenceTimeout()
