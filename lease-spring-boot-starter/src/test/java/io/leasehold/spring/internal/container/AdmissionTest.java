@@ -79,6 +79,7 @@ class AdmissionTest {
 
         container.enter();
         draining.stepDown();
+        assertThat(followers.admission().beginCall(Caller.SCHEDULER)).isFalse();
         assertThat(followers.admission().beginCall(Caller.WORK)).isTrue();
         followers.admission().endCall();
         container.leave();
