@@ -30,7 +30,7 @@ public final class Admission {
         UNKNOWN,
         /** This lease's work, or its container. */
         WORK,
-        /** Late work, or that of another lease or a partition, which has {@linkplain Admission#queueCall() queued} the call. */
+        /** An executor. The call was {@linkplain Admission#queueCall() queued} by a late call, another lease or a partition. */
         QUEUE
     }
 
@@ -49,7 +49,7 @@ public final class Admission {
     private final LongAdder skipped = new LongAdder();
     private final List<Consumer<Lease>> onWork = new CopyOnWriteArrayList<>();
 
-    /** That of the latest term. No term begins while work of an earlier one is running. */
+    /** The work of the latest term. No term begins while work of an earlier one is running. */
     private volatile @Nullable TermWork work;
 
     private volatile boolean applicationStarted;

@@ -39,7 +39,7 @@ public final class EarlyRollback implements TransactionSynchronization {
         try {
             detectIn(TransactionAspectSupport.currentTransactionStatus());
         } catch (NoTransactionException begunByOtherAdvice) {
-            // Spring shows no other transaction's connection.
+            // Spring exposes the connection only for its own advice.
         }
     }
 

@@ -61,7 +61,7 @@ public final class LeaderContext {
         return false;
     }
 
-    /** Whether the work has joined a draining term from another thread. It admits no further threads, so that the drain ends. */
+    /** Whether the call was admitted during a drain only because other work was running. It doesn't prolong the drain for others. */
     public boolean isLate() {
         return work != null && work.late;
     }

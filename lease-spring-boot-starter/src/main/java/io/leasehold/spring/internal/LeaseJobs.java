@@ -61,12 +61,12 @@ public final class LeaseJobs {
         jobs.values().forEach(job -> job.onTerm(current));
     }
 
-    /** Writes the records that an outage has kept from being written. May block. */
+    /** Retries the failed writes of job records. May block. */
     public void writeRecords(Lease current) {
         jobs.values().forEach(job -> job.history().storeAgain(current));
     }
 
-    /** The same for the current term, on a worker. To be called periodically. */
+    /** Retries them for the current term, on a worker. To be called periodically. */
     public void writeRecordsOn(Executor workers) {
         Lease current = term;
         if (current != null

@@ -26,7 +26,7 @@ final class TermWork {
         return term;
     }
 
-    /** Returns what takes the call off the queue. That may be called repeatedly. */
+    /** Counts a queued call. Returns an idempotent callback that removes it from the count. */
     Runnable enqueue() {
         AtomicBoolean waiting = new AtomicBoolean(true);
         queued.begin();
@@ -55,7 +55,7 @@ final class TermWork {
         open = false;
     }
 
-    /** Records that a call or a transaction has failed, if the term is over. Until then, the application can still handle that. */
+    /** Records a failed call or transaction. Ignored while the term lasts, because the application can still recover. */
     void markIncomplete() {
         if (!open || !term.isHeld()) {
             incomplete = true;

@@ -24,7 +24,7 @@ final class EndedTransaction {
 
     private EndedTransaction() {}
 
-    /** Refuses a checkpoint of code that believes to be in a transaction. */
+    /** Refuses a checkpoint in a transactional method that has joined the ended transaction. */
     static void requireNotJoined(CurrentTransaction ended) {
         if (ThreadTransaction.isActive() && (!ended.isRegistered() || isInScopeOfAfterCommit())) {
             throw refusal();

@@ -21,7 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class TransactionStack {
 
-    /** Their transactions have no rows. A message that they roll back is delivered again. */
+    /** A broker's transaction has no rows. After a rollback, the broker redelivers the message. */
     private static final List<String> BROKERS = List.of(
             "org.springframework.amqp.",
             "org.springframework.jms.",

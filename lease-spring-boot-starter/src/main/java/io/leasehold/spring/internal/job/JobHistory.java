@@ -75,7 +75,7 @@ final class JobHistory implements LeaseJobs.History {
     synchronized JobRecord open(Lease current, Instant first) {
         if (record == null || !current.equals(term)) {
             JobRecord found = read(current, first);
-            // An outage can outlast the term whose record it has kept from being written.
+            // After an outage, this instance may remember a run that its last term could not record.
             unwritten &= record != null && record.isAheadOf(found);
             record = unwritten ? Objects.requireNonNull(record) : found;
             inherited = record;
@@ -201,7 +201,7 @@ final class JobHistory implements LeaseJobs.History {
     private synchronized JobRecord completed(Instant time, boolean threw) {
         JobRecord before = Objects.requireNonNull(record);
         Instant now = clock.instant();
-        // An overtaken run changes only the time, which shows whether its transaction has committed.
+        // An overtaken run changes only the field "updated", which later shows whether it has committed.
         return isOvertaken(time)
                 ? before.withSchedule(before.schedule(), before.next(), now)
                 : before.withCompletion(time, following(time, now), threw, now);
@@ -226,7 +226,7 @@ final class JobHistory implements LeaseJobs.History {
         synchronized (writing) {
             String text = format();
             if (!text.equals(stored(current))) {
-                // A run that has outlived its term may have lost some of its work.
+                // No retry after the term: a run that has outlived it may be incomplete.
                 unwritten = current.isHeld();
                 state(current).commitAlone(Map.of(key, text), Set.of());
             }

@@ -69,7 +69,7 @@ public final class ScheduledRun {
                 || (!term.equals(begunIn) && history.isDone(term, time));
     }
 
-    /** Whether an earlier attempt has succeeded. It can have thrown all the same, in or after its commit. */
+    /** Whether an earlier attempt has succeeded. It may still have thrown an exception during or after its commit. */
     public boolean hasSucceeded(Lease term) {
         succeeded |= returned && history.hasCommitted(term, joined);
         if (succeeded) {
