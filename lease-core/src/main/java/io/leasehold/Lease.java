@@ -1,6 +1,7 @@
 package io.leasehold;
 
 import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.state.LeaderState;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  * can check a fencing token, send it the {@link #epoch()}.
  */
 public final class Lease {
+    static {
+        Terms.accessWith(lease -> lease.term);
+    }
+
     private final Term term;
     private final @Nullable LeaderState state;
 

@@ -18,7 +18,7 @@ public enum SurrenderReason {
     STATE_CHANGED,
     /** It is unknown whether a transaction that wrote the state has committed. */
     COMMIT_UNKNOWN,
-    /** A listener threw when the lease was acquired. */
+    /** A listener threw when the lease was acquired, or a listener container or a stream kept failing. */
     LISTENER_FAILED,
     /** The state could not be opened, so that the term never began, or the leader could not write its checkpoints. */
     STATE_UNAVAILABLE

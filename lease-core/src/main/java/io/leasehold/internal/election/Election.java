@@ -148,7 +148,7 @@ public final class Election {
         // 6. Return to step 1.
         if (next instanceof Next.TermEnded ended) {
             lastSeen = current.leader().record();
-            standby.reset(ended == Next.TermEnded.YIELD);
+            standby.reset(ended);
             leadership = null;
             current.recorder().logNextRole(closing ? "left the election" : "on standby");
         }

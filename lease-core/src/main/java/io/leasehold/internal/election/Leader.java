@@ -280,6 +280,9 @@ final class Leader {
                     releaseFailure);
         }
         recorder.ended(outcome, releaseFailure);
+        if (term.wasOffered()) {
+            return Next.TermEnded.OFFER;
+        }
         return switch (reason) {
             case STEPPED_DOWN, LISTENER_FAILED, STATE_UNAVAILABLE -> Next.TermEnded.YIELD;
             default -> Next.TermEnded.CONTEND;

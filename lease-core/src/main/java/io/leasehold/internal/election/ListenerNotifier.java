@@ -91,7 +91,7 @@ public final class ListenerNotifier {
                 }
                 completed = true;
             }
-            if (failure != null) {
+            if (failure != null || term.wasOffered()) {
                 observation.end(Outcome.FAILED, failure);
             } else if (term.isSurrendering()) {
                 observation.end(Outcome.ABANDONED, null);

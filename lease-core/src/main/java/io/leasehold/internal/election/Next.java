@@ -41,6 +41,8 @@ sealed interface Next {
     enum TermEnded implements Next {
         /** This process may claim the lease again at once. */
         CONTEND,
+        /** This process leaves the lease to other instances for two renew intervals, so that each of them polls it. */
+        OFFER,
         /** This process leaves the lease to other instances for a ttl. */
         YIELD
     }

@@ -42,8 +42,8 @@ final class Standby {
     /** Since when this process leaves a vacant lease to others; see {@link LeaseMemory#letsOthersGoFirst()}. */
     private @Nullable Long deferredAtNs;
 
-    /** When this process stepped down; null after a ttl, or once another instance has led. */
-    private @Nullable Moment yieldingSince;
+    /** Until when this process leaves the lease to others; null after that, or once another instance has led. */
+    private @Nullable Long yieldsUntilNs;
 
     private long loggedEpoch;
     private volatile boolean leaderIsGone;
@@ -127,7 +127,7 @@ final class Standby {
         if (wasRenewedByAnother(found)) {
             logLeader(found);
             stores.setOpenFailure(null);
-            yieldingSince = null;
+            yieldsUntilNs = null;
         }
     }
 
@@ -171,12 +171,10 @@ final class Standby {
     }
 
     private boolean isYielding() {
-        if (yieldingSince != null
-                && clock.nanoTime() - yieldingSince.monotonicNs()
-                        >= candidate.settings().ttl().toNanos()) {
-            yieldingSince = null;
+        if (yieldsUntilNs != null && clock.nanoTime() - yieldsUntilNs >= 0) {
+            yieldsUntilNs = null;
         }
-        return yieldingSince != null || !memory.remainingRest(clock).isZero();
+        return yieldsUntilNs != null || !memory.remainingRest(clock).isZero();
     }
 
     private boolean wasRenewedByAnother(LeaseSnapshot found) {
@@ -216,15 +214,19 @@ final class Standby {
         }
     }
 
-    /**
-     * Forgets the last poll, after a term of this process.
-     *
-     * @param yield whether to leave the lease to other instances for a ttl
-     */
-    void reset(boolean yield) {
+    /** Forgets the last poll, after a term of this process. */
+    void reset(Next.TermEnded ended) {
         seen = null;
         sawChange = false;
-        yieldingSince = yield && !memory.letsOthersGoFirst() ? clock.now() : null;
+        long nowNs = clock.nanoTime();
+        yieldsUntilNs = switch (ended) {
+            case CONTEND -> null;
+            case OFFER -> nowNs + 2 * candidate.renewIntervalNs();
+            case YIELD ->
+                memory.letsOthersGoFirst()
+                        ? null
+                        : nowNs + candidate.settings().ttl().toNanos();
+        };
     }
 
     @Nullable

@@ -6,6 +6,7 @@ import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,10 @@ public final class Term implements StateOwner {
     private final long untilDrainPointNs;
     private final Runnable onSurrender;
     private final AtomicReference<TermStatus> status;
+    private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private volatile Duration drainLimit;
+    private volatile boolean offered;
 
     /**
      * @param claimed the time before the claim was written
@@ -58,6 +63,7 @@ public final class Term implements StateOwner {
         this.validNs = settings.ttl().minus(settings.margin()).toNanos();
         this.untilDrainPointNs = validNs - settings.drainTimeout().toNanos();
         this.onSurrender = onSurrender;
+        this.drainLimit = settings.drainTimeout();
         this.status = new AtomicReference<>(new TermStatus(Stage.HELD, claimed, null, null));
     }
 
@@ -137,6 +143,35 @@ public final class Term implements StateOwner {
         return isHeld() && transitionFrom(Stage.HELD, Stage.DRAINING, reason);
     }
 
+    /**
+     * Drains the term because part of its work keeps failing. Unlike a step-down, it leaves the lease to other instances for only
+     * two renew intervals. Returns false if the term was already draining or over.
+     */
+    public boolean offer() {
+        // Set first, because the release may follow before drain() returns.
+        offered = true;
+        return drain(SurrenderReason.LISTENER_FAILED);
+    }
+
+    public boolean wasOffered() {
+        return offered && reason() == SurrenderReason.LISTENER_FAILED;
+    }
+
+    /** Sets for how long the lease is renewed while the term drains, counted from the surrender. */
+    public void limitDrain(Duration limit) {
+        drainLimit = limit;
+    }
+
+    /** Completes when the term leaves the stage HELD. Only to be waited for, because the timer may be the thread that completes it. */
+    public CompletableFuture<Void> whenSurrendering() {
+        return surrendering;
+    }
+
+    /** Like {@link #whenSurrendering()}, for the end of the term. */
+    public CompletableFuture<Void> whenEnded() {
+        return ended;
+    }
+
     /** Ends the term at once. Returns false if it had already ended. */
     @Override
     public boolean end(SurrenderReason reason) {
@@ -173,8 +208,7 @@ public final class Term implements StateOwner {
 
     public boolean drainTimeoutPassed() {
         Moment since = status().surrendered;
-        return since != null
-                && clock.elapsedNsSince(since) >= settings.drainTimeout().toNanos();
+        return since != null && clock.elapsedNsSince(since) >= drainLimit.toNanos();
     }
 
     @Override
@@ -219,6 +253,10 @@ public final class Term implements StateOwner {
         }
         if (current.stage == Stage.HELD) {
             onSurrender.run();
+            surrendering.complete(null);
+        }
+        if (to == Stage.ENDED) {
+            ended.complete(null);
         }
         return true;
     }

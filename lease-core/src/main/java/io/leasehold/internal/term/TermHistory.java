@@ -50,7 +50,7 @@ public final class TermHistory {
             case FENCED -> "a successor has opened the state";
             case STATE_CHANGED -> "the state was changed or set back";
             case COMMIT_UNKNOWN -> "the outcome of a transaction is not known";
-            case LISTENER_FAILED -> "a listener could not begin its work";
+            case LISTENER_FAILED -> "a listener or a stream failed";
             case STATE_UNAVAILABLE -> "the state could not be opened or written";
         };
     }
