@@ -4,37 +4,57 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.ListenerNotifier;
 import io.leasehold.internal.election.Scheduler;
+import io.leasehold.spring.internal.LeaseRuntime;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** A clock for the leases of an application context that a test can move forward. It needs the core's package. */
+/** A clock for the leases and the starter of an application context that a test can move forward. It needs the core's package. */
 @NullMarked
 public final class TestClock implements LeaseClock, BeanPostProcessor {
     private final LongSupplier elapsedNs;
     private final long startMs = System.currentTimeMillis();
     private final AtomicLong skippedNs = new AtomicLong();
-    private final Scheduler threads = new Scheduler(this, Workers.daemons("test-timer"), Workers.SHARED);
+    private final Scheduler threads = new Scheduler(this, Workers.daemons("test-timer"), this::execute);
 
-    private TestClock(LongSupplier elapsedNs) {
+    private final Set<Alarm> alarms = ConcurrentHashMap.newKeySet();
+    private final Set<Task> tasks = ConcurrentHashMap.newKeySet();
+    private final AtomicLong submitted = new AtomicLong();
+    private final boolean followsRealTime;
+
+    private record Alarm(long dueNs, FutureTask<?> task) {}
+
+    private TestClock(LongSupplier elapsedNs, boolean followsRealTime) {
+        this.followsRealTime = followsRealTime;
         this.elapsedNs = elapsedNs;
     }
 
     /** Follows real time, so renewals and retries need no help. Use it with a ttl of an hour. */
     public static TestClock running() {
         long startNs = System.nanoTime();
-        return new TestClock(() -> System.nanoTime() - startNs);
+        return new TestClock(() -> System.nanoTime() - startNs, true);
     }
 
     /** Moves only when the test moves it. */
     public static TestClock stopped() {
-        return new TestClock(() -> 0);
+        return new TestClock(() -> 0, false);
     }
 
     public void applyTo(ConfigurableApplicationContext context) {
@@ -48,6 +68,44 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
     public void advance(Duration time) {
         skippedNs.addAndGet(time.toNanos());
         threads.wakeAll();
+        List.copyOf(alarms).forEach(this::ringIfDue);
+    }
+
+    /**
+     * Whether the workers have done all that is due. A listener of the lease counts as done while it waits for a future.
+     *
+     * @param others whether all other threads have done so, too
+     */
+    public boolean isAtRest(BooleanSupplier others) {
+        long before = submitted.get();
+        return tasks.stream().allMatch(Task::isWaitingListener) && others.getAsBoolean() && submitted.get() == before;
+    }
+
+    private void execute(Runnable body) {
+        Task task = new Task(body);
+        tasks.add(task);
+        submitted.incrementAndGet();
+        Workers.SHARED.execute(task);
+    }
+
+    public LeaseRuntime runtime(Executor workers) {
+        return new LeaseRuntime(this, workers, this::schedule);
+    }
+
+    private Future<?> schedule(Runnable task, long delayNs) {
+        alarms.removeIf(alarm -> alarm.task().isDone());
+        Alarm alarm = new Alarm(nanoTime() + delayNs, new FutureTask<>(task, true));
+        alarms.add(alarm);
+        if (delayNs <= 0 || followsRealTime) {
+            Future<?> unused = LeaseRuntime.SYSTEM.timer().schedule(alarm.task(), delayNs);
+        }
+        return alarm.task();
+    }
+
+    private void ringIfDue(Alarm alarm) {
+        if (nanoTime() - alarm.dueNs() >= 0) {
+            alarm.task().run();
+        }
     }
 
     /** Skips a minute at a time until the condition holds. */
@@ -75,7 +133,7 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
         if (bean instanceof LeaderLease lease) {
             drive(lease);
         }
-        return bean;
+        return bean instanceof LeaseRuntime ? runtime(this::execute) : bean;
     }
 
     @Override
@@ -86,5 +144,31 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
     @Override
     public long currentTimeMillis() {
         return startMs + TimeUnit.NANOSECONDS.toMillis(nanoTime());
+    }
+
+    private final class Task implements Runnable {
+        private final Runnable body;
+        private volatile @Nullable Thread thread;
+
+        Task(Runnable body) {
+            this.body = body;
+        }
+
+        @Override
+        public void run() {
+            thread = Thread.currentThread();
+            try {
+                body.run();
+            } finally {
+                tasks.remove(this);
+            }
+        }
+
+        boolean isWaitingListener() {
+            Thread running = thread;
+            return body instanceof ListenerNotifier.Call
+                    && running != null
+                    && LockSupport.getBlocker(running) instanceof ForkJoinPool.ManagedBlocker;
+        }
     }
 }

@@ -44,7 +44,7 @@ public final class LeaderLifecycle
      *
      * @param lease a lease that has not started yet; only this object may start and close it
      * @param named the ids and bean names of the listener containers that follow it, or {@code "*"} for all
-     * @param startAttempts consecutive failures of a container after which the leader steps down; 1 or more
+     * @param startAttempts consecutive failures of a container after which the leader offers the lease to other instances; 1 or more
      * @param context the context that the lease starts and stops with
      * @param phaseTimeout how long the context waits for one phase to stop
      */
@@ -91,6 +91,16 @@ public final class LeaderLifecycle
      */
     public ListenersStatus listeners() {
         return managed.group().status();
+    }
+
+    /**
+     * Whether this instance leads although a listener container or a stream has used up its attempts. That work is still retried,
+     * and the other work goes on.
+     *
+     * @return false if any other container or stream has a problem, too
+     */
+    public boolean isDegraded() {
+        return managed.group().isDegraded();
     }
 
     /**

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param running the names of those that run
  * @param stopped the names of those that do not
  * @param inFlight how many messages are being handled, and how many calls of {@link LeaderOnly} methods are made
- * @param startFailure why a container could not be started, or failed later; null once all run, and when a term begins
+ * @param startFailure why a container could not be started, or failed later; null once all run
  * @param startFailures how often containers could not be started, or failed later, since the application started
  * @param refusedMessages how many messages were not handled because this process did not hold the lease
  * @param skippedCalls how many calls of {@link LeaderOnly} methods were skipped because this process did not lead

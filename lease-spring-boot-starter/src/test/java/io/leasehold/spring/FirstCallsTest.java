@@ -174,7 +174,7 @@ class FirstCallsTest {
         Thread caller = new Thread(
                 () -> replica.context().getBean(LeaderOnlyTest.Work.class).give(() -> calls.add("call")));
         caller.start();
-        await().until(() -> !caller.isAlive() || caller.getState() == Thread.State.TIMED_WAITING);
+        await().until(() -> !caller.isAlive() || caller.getState() == Thread.State.WAITING);
         return caller;
     }
 

@@ -499,7 +499,7 @@ public class LeaderLifecycleTest {
     private static long lifecycleThreads() {
         Set<Thread> threads = Thread.getAllStackTraces().keySet();
         return threads.stream()
-                .filter(thread -> thread.getName().startsWith("lease-watch-") && !thread.isDaemon())
+                .filter(thread -> thread.getName().equals("lease-keep-alive") && !thread.isDaemon())
                 .count();
     }
 

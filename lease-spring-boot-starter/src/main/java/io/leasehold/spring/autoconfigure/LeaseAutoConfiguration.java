@@ -7,6 +7,7 @@ import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -53,6 +54,13 @@ public final class LeaseAutoConfiguration {
     @ConditionalOnMissingBean(name = "leaseBindHandlerAdvisor")
     static ConfigurationPropertiesBindHandlerAdvisor leaseBindHandlerAdvisor(Environment environment) {
         return parent -> LeasePropertySources.bindHandler(parent, environment);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnMissingBean
+    static LeaseRuntime leaseRuntime() {
+        return LeaseRuntime.SYSTEM;
     }
 
     @Bean
@@ -110,8 +118,8 @@ public final class LeaseAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    Streams leaseStreams(ConfigurableListableBeanFactory beans, Leases leases) {
-        return new Streams(beans, leases::forStreams);
+    Streams leaseStreams(ConfigurableListableBeanFactory beans, Leases leases, ApplicationContext context) {
+        return new Streams(beans, leases::forStreams, LeaseRuntime.of(context));
     }
 
     @Bean

@@ -6,6 +6,8 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.endpoint.LeaseView.Leader;
+import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.Waits;
 import io.leasehold.spring.internal.stream.StreamStatus;
 import io.leasehold.spring.internal.stream.Streams;
 import java.time.Duration;
@@ -41,8 +43,6 @@ final class LeaseEndpoint {
     /** How long a request waits for the next leader. */
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
 
-    private static final long LOOK_AGAIN_MS = 20;
-
     /** The media types of the page's files, by extension. */
     private static final Map<String, String> PAGE_FILES =
             Map.of("html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
@@ -51,16 +51,19 @@ final class LeaseEndpoint {
     private final @Nullable LeaseInstances instances;
     private final List<Partitions> partitioned;
     private final @Nullable Streams streams;
+    private final LeaseRuntime runtime;
 
     LeaseEndpoint(
             List<LeaderLifecycle> lifecycles,
             @Nullable LeaseInstances instances,
             List<Partitions> partitioned,
-            @Nullable Streams streams) {
+            @Nullable Streams streams,
+            LeaseRuntime runtime) {
         this.lifecycles = lifecycles;
         this.instances = instances;
         this.partitioned = partitioned;
         this.streams = streams;
+        this.runtime = runtime;
     }
 
     /**
@@ -73,7 +76,7 @@ final class LeaseEndpoint {
 
     @ReadOperation
     Leases read() {
-        Instant now = Instant.now();
+        Instant now = runtime.now();
         List<StreamStatus> all = streams == null ? List.of() : streams.status();
         return new Leases(
                 now,
@@ -106,7 +109,7 @@ final class LeaseEndpoint {
      *     part again
      */
     @WriteOperation
-    WebEndpointResponse<Answer> stepDown(@Selector String name, @Nullable String rest) throws InterruptedException {
+    WebEndpointResponse<Answer> stepDown(@Selector String name, @Nullable String rest) {
         LeaderLease lease = find(lifecycles, name);
         if (lease == null) {
             return Answer.unknown(name);
@@ -130,16 +133,17 @@ final class LeaseEndpoint {
         return Answer.of((epoch == 0 ? "This instance didn't lead" : awaitSuccessor(lease, epoch)) + rests, lease);
     }
 
-    static String awaitSuccessor(LeaderLease lease, long epoch) throws InterruptedException {
-        long begunNs = System.nanoTime();
-        while (System.nanoTime() - begunNs < LONGEST_WAIT.toNanos()) {
-            Leader next = LeaseView.leader(lease.status());
-            if (next != null && next.epoch() > epoch) {
-                return "Epoch " + epoch + " has ended, and " + next.holder() + " leads with epoch " + next.epoch();
-            }
-            Thread.sleep(LOOK_AGAIN_MS);
-        }
-        return "Epoch " + epoch + " ends, but nobody has taken over within " + LONGEST_WAIT.toSeconds() + " s";
+    static String awaitSuccessor(LeaderLease lease, long epoch) {
+        Waits.pollWhile(() -> successor(lease, epoch) == null, LONGEST_WAIT);
+        Leader next = successor(lease, epoch);
+        return next == null
+                ? "Epoch " + epoch + " ends, but nobody has taken over within " + LONGEST_WAIT.toSeconds() + " s"
+                : "Epoch " + epoch + " has ended, and " + next.holder() + " leads with epoch " + next.epoch();
+    }
+
+    private static @Nullable Leader successor(LeaderLease lease, long epoch) {
+        Leader current = LeaseView.leader(lease.status());
+        return current != null && current.epoch() > epoch ? current : null;
     }
 
     /** The lease of that name; null if there is none. */

@@ -5,6 +5,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.stream.Streams;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -13,6 +14,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 
 /** The endpoints, where there is the actuator and they are exposed. */
@@ -30,12 +32,14 @@ final class LeaseEndpointAutoConfiguration {
             ObjectProvider<LeaderLifecycle> lifecycles,
             ObjectProvider<LeaseInstances> instances,
             ObjectProvider<Partitions> partitioned,
-            ObjectProvider<Streams> streams) {
+            ObjectProvider<Streams> streams,
+            ApplicationContext context) {
         return new LeaseEndpoint(
                 lifecycles.stream().toList(),
                 instances.getIfAvailable(),
                 partitioned.stream().toList(),
-                streams.getIfAvailable());
+                streams.getIfAvailable(),
+                LeaseRuntime.of(context));
     }
 
     @Bean

@@ -108,7 +108,7 @@ final class LeaseStateEndpoint {
 
     /** Replaces all entries, which ends the term. Waits for the next leader, and returns the entries that it begins with. */
     @WriteOperation
-    WebEndpointResponse<?> write(@Selector String nameOfTheLease, Posted posted) throws InterruptedException {
+    WebEndpointResponse<?> write(@Selector String nameOfTheLease, Posted posted) {
         LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
         if (lease == null) {
             return withoutLeader(nameOfTheLease);

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
 
 /**
  * The health of a lease in this process. A standby is well: UP. Details tell the role, the epoch, the own holder id and
@@ -20,7 +21,8 @@ import org.springframework.boot.health.contributor.Health;
  * is not UP. Costs no I/O. Safe for use by several threads.
  *
  * <p>DOWN: the state cannot be opened; this process leads and its last commit failed, or a listener does not run, or could
- * not be started; listeners have not stopped in time. UNKNOWN: a standby cannot read the lease, or this process does not contend.
+ * not be started; listeners have not stopped in time. UNKNOWN: a standby cannot read the lease, or this process does not contend. Also UNKNOWN:
+ * the leader is {@linkplain LeaderLifecycle#isDegraded() degraded}, because a restart by a probe would only interrupt its other work.
  */
 final class LeaseHealthIndicator extends AbstractHealthIndicator {
     private final LeaderLease lease;
@@ -92,12 +94,13 @@ final class LeaseHealthIndicator extends AbstractHealthIndicator {
         }
         Duration ttl = lease.settings().ttl();
         boolean starting = work.stage() != Stage.STARTED && work.since().compareTo(ttl) < 0;
+        Status failing = lifecycle.isDegraded() ? Status.UNKNOWN : Status.DOWN;
         if (work.startFailure() != null) {
-            builder.down().withDetail("reason", work.startFailure());
+            builder.status(failing).withDetail("reason", work.startFailure());
         } else if (!starting && work.stage() == Stage.STARTING) {
-            builder.down().withDetail("reason", "listeners have not been started within a ttl");
+            builder.status(failing).withDetail("reason", "listeners have not been started within a ttl");
         } else if (!starting && !work.stopped().isEmpty()) {
-            builder.down().withDetail("reason", "listeners do not run").withDetail("stopped", work.stopped());
+            builder.status(failing).withDetail("reason", "listeners do not run").withDetail("stopped", work.stopped());
         }
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.EndpointContainer;
+import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -186,8 +187,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     private void awaitFlush() {
         long timeoutNs = Math.min(
                 FLUSH_TIMEOUT.toNanos(), lease().settings().drainTimeout().toNanos() / 2);
-        long begunNs = System.nanoTime();
-        waitWhile(() -> isFlushing() && System.nanoTime() - begunNs < timeoutNs);
+        Waits.pollWhile(this::isFlushing, Duration.ofNanos(timeoutNs));
         if (isFlushing()) {
             LOG.warn(
                     "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Ack or nack every message in its handler",

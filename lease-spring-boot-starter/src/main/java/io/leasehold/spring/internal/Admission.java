@@ -2,9 +2,11 @@ package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
 import io.leasehold.internal.InFlight;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeaderOnly;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -45,7 +47,11 @@ public final class Admission {
     /** The calls that aren't {@linkplain LeaderContext#isLate() late}. */
     private final AtomicInteger timelyCalls = new AtomicInteger();
 
-    private final TermPreparation preparation = new TermPreparation();
+    /** The calls that aren't part of a message or of another call. */
+    private final IdleMoments outermostCalls = new IdleMoments();
+
+    private final LeaseRuntime runtime;
+    private final TermPreparation preparation;
     private final LongAdder skipped = new LongAdder();
     private final List<Consumer<Lease>> onWork = new CopyOnWriteArrayList<>();
 
@@ -55,10 +61,12 @@ public final class Admission {
     private volatile boolean applicationStarted;
 
     /** @param handlesMessages whether a container of the lease is handling a message */
-    public Admission(String leaseName, boolean keepsState, BooleanSupplier handlesMessages) {
+    public Admission(String leaseName, boolean keepsState, BooleanSupplier handlesMessages, LeaseRuntime runtime) {
         this.leaseName = leaseName;
         this.keepsState = keepsState;
         this.handlesMessages = handlesMessages;
+        this.runtime = runtime;
+        this.preparation = new TermPreparation(runtime);
     }
 
     public boolean keepsState() {
@@ -120,14 +128,14 @@ public final class Admission {
     /** Begins a call. If it returns true, {@link #endCall()} must follow on the same thread. */
     public boolean beginCall(Caller caller) {
         // Counted before the check, so that a step-down that begins after the check waits for this call.
-        calls.begin();
+        countCall();
         boolean begun = false;
         try {
             TermWork current = openWork();
             begun = current != null && preparation.await() && begin(current, caller);
         } finally {
             if (!begun) {
-                calls.end();
+                uncountCall();
             }
         }
         TermWork latest = work;
@@ -163,7 +171,26 @@ public final class Admission {
             timelyCalls.decrementAndGet();
         }
         LeaderContext.exit();
+        uncountCall();
+    }
+
+    private void countCall() {
+        calls.begin();
+        if (!LeaderContext.current().worksFor(leaseName)) {
+            outermostCalls.begin();
+        }
+    }
+
+    private void uncountCall() {
         calls.end();
+        if (!LeaderContext.current().worksFor(leaseName)) {
+            outermostCalls.end();
+        }
+    }
+
+    /** Runs the action as soon as no job or other call is running outside a message. See {@link IdleMoments#runAtNext}. */
+    public void whenNoCallRuns(Runnable action) {
+        outermostCalls.runAtNext(action);
     }
 
     /**
@@ -207,20 +234,27 @@ public final class Admission {
     public void awaitCalls(Duration queueTimeout) {
         calls.awaitNone();
         TermWork current = openWork();
-        while (current != null && current.term().isHeld() && current.queued().count() > 0) {
-            long begunBefore = current.dequeued();
-            Waits.awaitNone(current.queued(), current.term()::isHeld, queueTimeout);
-            if (current.dequeued() == begunBefore && current.queued().count() > 0) {
-                LOG.warn(
-                        "{}: {} @Async calls of @LeaderOnly methods haven't begun, and the term ends without them",
-                        current.term(),
-                        current.queued().count());
-                break;
-            }
+        while (current != null && awaitQueuedCall(current, queueTimeout)) {
             calls.awaitNone();
         }
         // A queued call may have begun since the last wait.
         calls.awaitNone();
+    }
+
+    /** Returns whether a queued call has begun. */
+    private boolean awaitQueuedCall(TermWork current, Duration timeout) {
+        CompletableFuture<Void> begun = current.nextDequeue();
+        if (current.queued() == 0 || !current.term().isHeld()) {
+            return false;
+        }
+        runtime.awaitEither(begun, Terms.of(current.term()).whenEnded(), timeout);
+        if (!begun.isDone()) {
+            LOG.warn(
+                    "{}: {} @Async calls of @LeaderOnly methods haven't begun, and the term ends without them",
+                    current.term(),
+                    current.queued());
+        }
+        return begun.isDone();
     }
 
     public int runningCalls() {

@@ -1,10 +1,11 @@
 package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
-import io.leasehold.internal.InFlight;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeadershipAcquired;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,10 +18,16 @@ import org.slf4j.LoggerFactory;
 public final class TermPreparation {
     private static final Logger LOG = LoggerFactory.getLogger(TermPreparation.class);
 
-    private record Pending(Lease term, long begunNs, InFlight listeners, AtomicBoolean warned) {}
+    private record Pending(Lease term, long begunNs, CompletableFuture<Void> listeners, AtomicBoolean warned) {}
+
+    private final LeaseRuntime runtime;
 
     private volatile @Nullable Pending pending;
     private volatile Duration timeout = Duration.ofSeconds(10);
+
+    TermPreparation(LeaseRuntime runtime) {
+        this.runtime = runtime;
+    }
 
     /** Sets how long calls wait, counted from the start of the term. */
     public void setTimeout(Duration timeout) {
@@ -28,14 +35,13 @@ public final class TermPreparation {
     }
 
     public void run(Lease term, Runnable listeners) {
-        Pending current = new Pending(term, System.nanoTime(), new InFlight(), new AtomicBoolean());
-        current.listeners.begin();
+        Pending current = new Pending(term, runtime.nowNs(), new CompletableFuture<>(), new AtomicBoolean());
         pending = current;
         try {
             LeaderContext.runPreparation(term, listeners);
         } finally {
             pending = null;
-            current.listeners.end();
+            current.listeners.complete(null);
         }
     }
 
@@ -50,10 +56,10 @@ public final class TermPreparation {
             // The listeners of two leases must not wait for each other.
             return current.term.equals(own);
         }
-        Waits.awaitNone(
+        runtime.awaitEither(
                 current.listeners,
-                () -> !current.term.isSurrendering(),
-                timeout.minusNanos(System.nanoTime() - current.begunNs));
+                Terms.of(current.term).whenSurrendering(),
+                timeout.minusNanos(runtime.nowNs() - current.begunNs));
         boolean prepared = !current.equals(pending);
         if (!prepared && !current.term.isSurrendering() && !current.warned.getAndSet(true)) {
             LOG.warn(

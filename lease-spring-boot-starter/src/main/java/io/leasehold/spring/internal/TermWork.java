@@ -1,9 +1,9 @@
 package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
-import io.leasehold.internal.InFlight;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** What the messages and calls of one term share. Thread-safe. */
 final class TermWork {
@@ -11,9 +11,9 @@ final class TermWork {
     private final Lease term;
 
     /** Asynchronous calls that haven't begun. Counted for each term, because an executor may discard one. */
-    private final InFlight queued = new InFlight();
+    private final AtomicInteger queued = new AtomicInteger();
 
-    private final AtomicLong dequeued = new AtomicLong();
+    private volatile CompletableFuture<Void> dequeued = new CompletableFuture<>();
 
     private volatile boolean open = true;
     private volatile boolean incomplete;
@@ -29,21 +29,23 @@ final class TermWork {
     /** Counts a queued call. Returns an idempotent callback that removes it from the count. */
     Runnable enqueue() {
         AtomicBoolean waiting = new AtomicBoolean(true);
-        queued.begin();
+        queued.incrementAndGet();
         return () -> {
             if (waiting.getAndSet(false)) {
-                dequeued.incrementAndGet();
-                queued.end();
+                queued.decrementAndGet();
+                dequeued.complete(null);
             }
         };
     }
 
-    long dequeued() {
-        return dequeued.get();
+    /** Completes when the next queued call begins. For one waiting thread, which has to check {@link #queued()} afterwards. */
+    CompletableFuture<Void> nextDequeue() {
+        dequeued = new CompletableFuture<>();
+        return dequeued;
     }
 
-    InFlight queued() {
-        return queued;
+    int queued() {
+        return queued.get();
     }
 
     /** True while the term drains too, until all its work has finished. */

@@ -1,17 +1,14 @@
 package io.leasehold.spring.internal;
 
-import io.leasehold.LeaseSettings;
 import io.leasehold.internal.InFlight;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.springframework.util.backoff.BackOffExecution;
-import org.springframework.util.backoff.ExponentialBackOff;
 
 /**
- * Waits for conditions that have no callback, such as the state of a third-party container. An interrupt doesn't end a wait, and
- * the interrupt flag stays set.
+ * Waits for conditions that have no callback, such as the state of a third-party container. Its timeouts are in real time, because
+ * they wait for real threads. An interrupt doesn't end a wait, and the interrupt flag stays set.
  */
 public final class Waits {
     public static final Duration NO_TIMEOUT = Duration.ofNanos(Long.MAX_VALUE);
@@ -20,14 +17,6 @@ public final class Waits {
     private static final long RECHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private Waits() {}
-
-    /** The pauses between the attempts of a container. They begin at the retry delay, and double up to the ttl. */
-    public static BackOffExecution backOff(LeaseSettings settings) {
-        ExponentialBackOff backOff =
-                new ExponentialBackOff(settings.retryDelay().toMillis(), 2);
-        backOff.setMaxInterval(settings.ttl().toMillis());
-        return backOff.start();
-    }
 
     public static void pollWhile(BooleanSupplier condition, Duration timeout) {
         long begunNs = System.nanoTime();

@@ -6,15 +6,19 @@ import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.stream.StreamLifecycle;
 import io.leasehold.spring.internal.stream.StreamStatus;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,31 +34,29 @@ public final class ContainerGroup {
 
     private final LeaderLease lease;
     private final int startAttempts;
-    private final Executor workers;
+    private final LeaseRuntime runtime;
     private final Admission admission;
     private final LongAdder refused = new LongAdder();
+    private final LongAdder startFailures = new LongAdder();
     private final GroupProgress progress;
     private final Map<String, ManagedContainer> containers = new ConcurrentHashMap<>();
     private final AtomicBoolean reconciling = new AtomicBoolean();
     /** The term for which containers are started. Null once their stop has begun. */
     private volatile @Nullable Lease term;
 
-    private volatile @Nullable ContainerSupervisor supervisor;
+    /** Supervises the latest term. */
+    private volatile @Nullable TermSupervisor supervisor;
 
-    /**
-     * @param startAttempts consecutive failures of a container after which the leader steps down
-     * @param workers runs the calls of containers, which may block
-     */
-    ContainerGroup(LeaderLease lease, int startAttempts, Executor workers) {
+    /** @param startAttempts consecutive failures of a container after which the leader offers the lease */
+    ContainerGroup(LeaderLease lease, int startAttempts, LeaseRuntime runtime) {
         if (startAttempts < 1) {
             throw new IllegalArgumentException("startAttempts is " + startAttempts + ", and must be 1 or more");
         }
         this.lease = lease;
         this.startAttempts = startAttempts;
-        this.workers = workers;
-        this.admission = new Admission(
-                name(), lease.keepsState(), () -> containers.values().stream().anyMatch(ManagedContainer::hasMessages));
-        this.progress = new GroupProgress(lease.settings().drainTimeout());
+        this.runtime = runtime;
+        this.admission = new Admission(name(), lease.keepsState(), this::handlesMessages, runtime);
+        this.progress = new GroupProgress(lease.settings().drainTimeout(), runtime);
     }
 
     LeaderLease lease() {
@@ -66,8 +68,10 @@ public final class ContainerGroup {
     }
 
     public ListenersStatus status() {
-        List<StreamStatus> streams =
-                containers.values().stream().flatMap(ManagedContainer::stream).toList();
+        List<StreamStatus> streams = containers.values().stream()
+                .flatMap(ManagedContainer::stream)
+                .map(StreamLifecycle::status)
+                .toList();
         return new ListenersStatus(
                 progress.stage(),
                 progress.since(),
@@ -78,14 +82,35 @@ public final class ContainerGroup {
                                 .mapToInt(ManagedContainer::inFlight)
                                 .sum(),
                 Stream.concat(
-                                Stream.ofNullable(progress.startFailure()),
-                                streams.stream().flatMap(stream -> Stream.ofNullable(stream.failure())))
+                                containers.values().stream()
+                                        .map(container -> container.streak().failure()),
+                                streams.stream().map(StreamStatus::failure))
+                        .filter(Objects::nonNull)
                         .findFirst()
                         .orElse(null),
-                progress.startFailures()
+                startFailures.sum()
                         + streams.stream().mapToLong(StreamStatus::failures).sum(),
                 refused.sum(),
                 admission.skippedCalls());
+    }
+
+    /** See {@link io.leasehold.spring.LeaderLifecycle#isDegraded()}. */
+    public boolean isDegraded() {
+        return term != null
+                && streaks().anyMatch(FailureStreak::isExhausted)
+                && containers.values().stream().noneMatch(ManagedContainer::hasNewProblem);
+    }
+
+    Stream<FailureStreak> streaks() {
+        return containers.values().stream().flatMap(ManagedContainer::streaks);
+    }
+
+    void countStartFailure() {
+        startFailures.increment();
+    }
+
+    boolean handlesMessages() {
+        return containers.values().stream().anyMatch(ManagedContainer::hasMessages);
     }
 
     boolean isAnyRunning() {
@@ -102,7 +127,10 @@ public final class ContainerGroup {
     synchronized void add(ContainerAdapter container) {
         if (progress.stage() != Stage.STARTING || !containers.containsKey(container.name())) {
             container.gate().join(this);
-            containers.put(container.name(), new ManagedContainer(container, workers));
+            ManagedContainer added = new ManagedContainer(
+                    container, runtime.workers(), new FailureStreak(lease.settings(), startAttempts, runtime.clock()));
+            added.stream().forEach(stream -> stream.onGiveUp(this::offerIfDue));
+            containers.put(container.name(), added);
         }
     }
 
@@ -129,23 +157,15 @@ public final class ContainerGroup {
 
     /** Holds the containers back and, on the leader, supervises them. Uses a worker thread, because a container may block. */
     void reconcile() {
-        if (!containers.isEmpty() && reconciling.compareAndSet(false, true)) {
-            try {
-                workers.execute(this::reconcileNow);
-            } catch (RuntimeException | Error e) {
-                reconciling.set(false);
-                LOG.warn(
-                        "Lease {}: no thread is left to check the listener containers; retrying. {}",
-                        name(),
-                        e.toString());
-            }
+        if (!containers.isEmpty() && reconciling.compareAndSet(false, true) && !runtime.tryRun(this::reconcileNow)) {
+            reconciling.set(false);
         }
     }
 
     private void reconcileNow() {
         try {
             holdBack();
-            supervise();
+            withSupervisor(current -> current.poll(containers.values()));
         } catch (RuntimeException e) {
             LOG.warn("Lease {}: can't hold back or check a listener container; retrying", name(), e);
         } finally {
@@ -153,10 +173,15 @@ public final class ContainerGroup {
         }
     }
 
-    private void supervise() {
-        ContainerSupervisor current = supervisor;
+    /** Offers the lease if work keeps failing. Doesn't call the containers, which might block. */
+    void offerIfDue() {
+        withSupervisor(TermSupervisor::offerIfDue);
+    }
+
+    private void withSupervisor(Consumer<TermSupervisor> action) {
+        TermSupervisor current = supervisor;
         if (current != null) {
-            current.poll(containers.values(), System.nanoTime());
+            action.accept(current);
         }
     }
 
@@ -170,31 +195,22 @@ public final class ContainerGroup {
     synchronized void beginTerm(Lease begun) {
         term = begun;
         admission.open(begun);
-        progress.enterAndClearFailure(Stage.STARTING);
+        progress.enter(Stage.STARTING);
     }
 
-    /**
-     * Starts all containers. Waits until they run, or until the leader begins to step down.
-     *
-     * @throws IllegalStateException if a container can't be started. The leader then steps down, which stops all of them
-     */
+    /** Starts all containers, and retries those that fail. Waits until all have started, or until the term begins to end. */
     void startAll(Lease begun, ListenerStopPolicy onStop) {
-        ContainerStarter starter = new ContainerStarter(
-                begun, lease.settings(), () -> !begun.isSurrendering(), startAttempts, progress::startFailed);
-        List<ManagedContainer> all = List.copyOf(containers.values());
-        if (starter.start(all)) {
-            progress.enterAndClearFailure(Stage.STARTED);
-            ContainerSupervisor next =
-                    new ContainerSupervisor(begun, lease.settings(), startAttempts, onStop, progress, lease::stepDown);
-            next.expectRunning(all);
-            supervisor = next;
+        TermSupervisor next = new TermSupervisor(this, begun, onStop, runtime, supervisor);
+        supervisor = next;
+        if (next.startAll(List.copyOf(containers.values()))) {
+            progress.enter(Stage.STARTED);
         }
     }
 
     /** Stops all containers, without waiting. */
     synchronized void beginStop() {
         term = null;
-        supervisor = null;
+        withSupervisor(TermSupervisor::cancel);
         progress.enter(Stage.STOPPING);
         containers.values().forEach(ManagedContainer::stop);
     }

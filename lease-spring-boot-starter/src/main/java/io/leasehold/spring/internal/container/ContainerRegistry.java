@@ -5,6 +5,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.NamedListeners;
 import io.leasehold.spring.internal.TestSlice;
 import io.leasehold.spring.internal.Waits;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -34,15 +36,13 @@ import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 
 /**
  * Finds the containers of each lease: those that {@code lease.listeners} names, and those of {@link LeaderOnly} listeners. It runs
  * in the first phase, to hold them back before the context can start them. Thread-safe.
  *
- * <p>While it runs, it polls for new containers about once a second. Its threads also keep the process alive, because an
- * application whose containers are all held back may have no other thread that does.
+ * <p>While it runs, it polls for new containers about once a second, and keeps the process alive.
  */
 @SuppressWarnings("deprecation")
 public final class ContainerRegistry
@@ -55,7 +55,6 @@ public final class ContainerRegistry
     public static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 
     private static final Logger LOG = LoggerFactory.getLogger(ContainerRegistry.class);
-    private static final Duration MAX_POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final ApplicationContext context;
     private final LeaderOnlyRegistry leaderOnly;
@@ -63,7 +62,7 @@ public final class ContainerRegistry
     private final ObjectProvider<ListenerSource> sources;
     private final Function<ListenerContainer, ContainerAdapter> adapters;
     private @Nullable List<ListenerSource> known;
-    private @Nullable ThreadPoolTaskScheduler scheduler;
+    private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
     private boolean failing;
     private Duration electionTimeout = Duration.ofSeconds(3);
 
@@ -179,40 +178,35 @@ public final class ContainerRegistry
         List<ManagedLease> leases = this.leases.get();
         leases.forEach(lease -> lease.group().holdBack());
         leases.forEach(ContainerRegistry::requireHeldBack);
-        if (scheduler == null) {
+        if (!isRunning()) {
             logSummary(leases, everywhere);
-            scheduler = startPolling(leases);
+            startPolling(leases);
         }
     }
 
     /** Stops polling. {@link ManagedLease} has already stopped the containers. */
     @Override
     public synchronized void stop() {
-        if (scheduler != null) {
-            scheduler.shutdown();
-            scheduler = null;
-        }
+        stopped.complete(null);
     }
 
     @Override
     public synchronized boolean isRunning() {
-        return scheduler != null;
+        return !stopped.isDone();
     }
 
-    private ThreadPoolTaskScheduler startPolling(List<ManagedLease> leases) {
-        ThreadPoolTaskScheduler threads = new ThreadPoolTaskScheduler();
-        threads.setThreadNamePrefix("lease-watch-");
-        threads.setPoolSize(2);
-        threads.initialize();
+    private void startPolling(List<ManagedLease> leases) {
         Duration interval = leases.stream()
                 .map(lease -> lease.lease().settings().renewInterval())
-                .filter(renew -> renew.compareTo(MAX_POLL_INTERVAL) < 0)
+                .filter(renew -> renew.compareTo(LeaseRuntime.POLL_INTERVAL) < 0)
                 .min(Duration::compareTo)
-                .orElse(MAX_POLL_INTERVAL);
-        List<Future<?>> unused = List.of(
-                threads.scheduleWithFixedDelay(() -> leases.forEach(ManagedLease::poll), interval),
-                threads.scheduleWithFixedDelay(() -> poll(leases), interval));
-        return threads;
+                .orElse(LeaseRuntime.POLL_INTERVAL);
+        stopped = new CompletableFuture<>();
+        LeaseRuntime.keepProcessAlive(stopped);
+        LeaseRuntime runtime = LeaseRuntime.of(context);
+        // Two tasks, because the search for containers may block.
+        runtime.repeat(() -> leases.forEach(ManagedLease::poll), interval, stopped);
+        runtime.repeat(() -> poll(leases), interval, stopped);
     }
 
     private void poll(List<ManagedLease> leases) {

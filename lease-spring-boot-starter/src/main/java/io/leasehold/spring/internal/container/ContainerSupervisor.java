@@ -1,184 +1,215 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
-import io.leasehold.LeaseSettings;
 import io.leasehold.spring.ListenerStopPolicy;
-import io.leasehold.spring.internal.Waits;
-import java.util.Collection;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Set;
+import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.internal.FailureStreak.Kind;
+import io.leasehold.spring.internal.LeaseRuntime;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.util.backoff.BackOffExecution;
 
 /**
- * Watches the started containers of one term. It restarts a container that has failed, with the back-off of a failed start,
- * and steps down after repeated failures. A container's failures are forgotten once it has run for a ttl. Used by one thread
- * at a time.
+ * Keeps one container running for one term. It starts the container, and starts it again after each failure, with the pauses of
+ * its {@link FailureStreak}. The failures are forgotten once the container has run for a ttl. Thread-safe.
  */
 final class ContainerSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerSupervisor.class);
 
+    /**
+     * What the supervisors of a term share.
+     *
+     * @param onFailure called after each failed attempt
+     */
+    record Setup(LeaderLease lease, Lease term, ListenerStopPolicy onStop, LeaseRuntime runtime, Runnable onFailure) {}
+
     private enum State {
+        BACKING_OFF,
+        STARTING,
+        /** The start hasn't returned within a ttl. */
+        HANGING,
         RUNNING,
         /** Seen stopped once. The next poll shows whether it was a lasting stop, a restart, or a failure that is reported late. */
         STOP_SEEN,
-        STOPPED,
-        BACKING_OFF,
-        RESTARTING
+        /** Stopped by the application, or registered during the term and not started yet. */
+        STOPPED
     }
 
-    private final Lease term;
-    private final LeaseSettings settings;
-    private final int attempts;
-    private final ListenerStopPolicy onStop;
-    private final GroupProgress progress;
-    private final Runnable stepDown;
-    private final Map<ManagedContainer, Supervised> supervised = new HashMap<>();
+    private final ManagedContainer container;
+    private final FailureStreak streak;
+    private final Setup setup;
+    private final long ttlNs;
+    private final CompletableFuture<Void> started = new CompletableFuture<>();
 
-    ContainerSupervisor(
-            Lease term,
-            LeaseSettings settings,
-            int attempts,
-            ListenerStopPolicy onStop,
-            GroupProgress progress,
-            Runnable stepDown) {
-        this.term = term;
-        this.settings = settings;
-        this.attempts = attempts;
-        this.onStop = onStop;
-        this.progress = progress;
-        this.stepDown = stepDown;
+    private volatile State state = State.STOPPED;
+    private volatile Future<?> alarm = CompletableFuture.completedFuture(null);
+    private long sinceNs;
+    private CompletableFuture<Void> start = CompletableFuture.completedFuture(null);
+    private @Nullable String loggedCause;
+
+    ContainerSupervisor(ManagedContainer container, Setup setup) {
+        this.container = container;
+        this.streak = container.streak();
+        this.setup = setup;
+        this.ttlNs = setup.lease.settings().ttl().toNanos();
     }
 
-    /** Records the containers that were started for the term. A container that is registered later counts once it runs. */
-    void expectRunning(Collection<ManagedContainer> containers) {
-        containers.forEach(container -> supervised.put(container, new Supervised(container, State.RUNNING)));
+    /** Doesn't block. The result completes when a start has succeeded. */
+    synchronized CompletableFuture<Void> start() {
+        streak.resume();
+        enter(State.BACKING_OFF);
+        proceed();
+        return started;
     }
 
-    void poll(Collection<ManagedContainer> containers, long nowNs) {
-        supervised.keySet().retainAll(Set.copyOf(containers));
-        for (ManagedContainer container : containers) {
-            if (term.isSurrendering()) {
-                return;
-            }
-            supervised
-                    .computeIfAbsent(container, added -> new Supervised(added, State.STOPPED))
-                    .poll(nowNs);
-        }
-        if (supervised.values().stream().noneMatch(Supervised::isFailing)) {
-            progress.recovered();
+    /** To be called at the end of the term, so that the timer doesn't keep this object. */
+    void cancel() {
+        alarm.cancel(false);
+    }
+
+    boolean hangs() {
+        return state == State.HANGING;
+    }
+
+    /** Checks a container that should be running, which may block. Also makes up for a lost signal. */
+    synchronized void poll() {
+        boolean wasStarted = state != State.BACKING_OFF && !isStarting();
+        proceed();
+        if (wasStarted && !setup.term.isSurrendering()) {
+            check();
         }
     }
 
-    private final class Supervised {
-        private final ManagedContainer container;
-        private State state;
-        private long sinceNs;
-        private int failures;
-        private BackOffExecution backOff = Waits.backOff(settings);
-        private long pauseNs;
-        private CompletableFuture<Void> restart = CompletableFuture.completedFuture(null);
+    private boolean isStarting() {
+        return state == State.STARTING || state == State.HANGING;
+    }
 
-        Supervised(ManagedContainer container, State state) {
-            this.container = container;
-            this.state = state;
+    /** Takes the step that is due after a pause, a start or a timeout. */
+    private synchronized void proceed() {
+        if (setup.term.isSurrendering()) {
+            return;
         }
-
-        boolean isFailing() {
-            return state == State.BACKING_OFF || state == State.RESTARTING;
-        }
-
-        void poll(long nowNs) {
-            if (state == State.BACKING_OFF) {
-                if (nowNs - sinceNs >= pauseNs) {
-                    restart = container.start(() -> !term.isSurrendering());
-                    enter(State.RESTARTING, nowNs);
-                }
-            } else if (state == State.RESTARTING && !restart.isDone()) {
-                if (hasLastedATtl(nowNs)) {
-                    giveUp("Listener " + container.name() + " did not restart within a ttl");
-                }
-            } else if (state == State.RESTARTING && restart.isCompletedExceptionally()) {
-                failed(ContainerStarter.causeOf(restart).toString(), nowNs);
+        if (state == State.BACKING_OFF) {
+            long leftNs = streak.pauseLeftNs();
+            if (leftNs > 0) {
+                proceedAfter(leftNs);
             } else {
-                check(nowNs);
+                attempt();
             }
+        } else if (isStarting() && start.isDone()) {
+            returned();
+        } else if (state == State.STARTING && hasLastedATtl()) {
+            enter(State.HANGING);
+            String cause = "it did not start within a ttl";
+            report(streak.hangs(subject(), cause), cause, null);
         }
+    }
 
-        private void check(long nowNs) {
-            String failure = container.failure();
-            if (failure != null) {
-                failed(failure, nowNs);
-            } else if (container.isRunning()) {
-                running(nowNs);
-            } else if (state == State.STOP_SEEN) {
-                enter(State.STOPPED, nowNs);
-                stoppedByApplication();
-            } else if (state != State.STOPPED) {
-                enter(State.STOP_SEEN, nowNs);
-            }
-        }
+    private void attempt() {
+        streak.attemptBegins();
+        enter(State.STARTING);
+        proceedAfter(ttlNs);
+        start = container.start(() -> !setup.term.isSurrendering());
+        // On a worker, because the thread that completes the start may hold the container's lock.
+        CompletableFuture<Void> unused = start.whenComplete((done, failure) -> setup.runtime.tryRun(this::proceed));
+    }
 
-        private void running(long nowNs) {
-            if (state == State.RESTARTING) {
-                LOG.info("Lease {}: listener {} was restarted", term.name(), container.name());
-            }
-            if (state != State.RUNNING) {
-                enter(State.RUNNING, nowNs);
-            } else if (failures > 0 && hasLastedATtl(nowNs)) {
-                failures = 0;
-                backOff = Waits.backOff(settings);
-            }
+    private void returned() {
+        cancel();
+        Throwable thrown = start.handle((done, failure) -> failure).join();
+        if (thrown == null) {
+            runs();
+            started.complete(null);
+        } else {
+            Throwable cause = thrown.getCause() == null ? thrown : thrown.getCause();
+            failed(cause.toString(), cause);
         }
+    }
 
-        private void failed(String cause, long nowNs) {
-            failures++;
-            enter(State.BACKING_OFF, nowNs);
-            String failure =
-                    "Listener " + container.name() + " failed, attempt " + failures + " of " + attempts + ": " + cause;
-            if (failures >= attempts) {
-                giveUp(failure);
-                return;
-            }
-            progress.startFailed(failure);
-            LOG.warn("Lease {}: {}; restarting it", term.name(), failure);
-            pauseNs = TimeUnit.MILLISECONDS.toNanos(backOff.nextBackOff());
-            container.stop();
+    private void runs() {
+        if (streak.failure() != null) {
+            LOG.info("Lease {}: listener {} runs again", setup.term.name(), container.name());
         }
+        streak.runsAgain();
+        enter(State.RUNNING);
+    }
 
-        private void giveUp(String failure) {
-            progress.startFailed(failure);
-            LOG.warn("Lease {}: {}; stepping down", term.name(), failure);
-            stepDown.run();
+    private void check() {
+        String failure = container.failure();
+        if (failure != null) {
+            failed(failure, null);
+        } else if (!container.isRunning()) {
+            stopped();
+        } else if (state != State.RUNNING) {
+            enter(State.RUNNING);
+        } else if (hasLastedATtl()) {
+            streak.reset();
+            loggedCause = null;
         }
+    }
 
-        private void stoppedByApplication() {
-            if (onStop == ListenerStopPolicy.STEP_DOWN) {
-                LOG.warn(
-                        "Lease {}: listener {} was stopped on the leader; stepping down",
-                        term.name(),
-                        container.name());
-                stepDown.run();
-            } else {
-                LOG.warn(
-                        "Lease {}: listener {} was stopped on the leader, so no instance consumes its messages. Start it"
-                                + " again, or set lease.on-listener-stop=step-down to let another instance take over",
-                        term.name(),
-                        container.name());
-            }
-        }
+    private void failed(String cause, @Nullable Throwable thrown) {
+        enter(State.BACKING_OFF);
+        container.stop();
+        report(streak.failed(subject(), Kind.CONNECTION, cause), cause, thrown);
+        proceed();
+    }
 
-        private boolean hasLastedATtl(long nowNs) {
-            return nowNs - sinceNs >= settings.ttl().toNanos();
+    /** An outage can last for hours, so a cause is a warning only the first time. */
+    private void report(String failure, String cause, @Nullable Throwable thrown) {
+        if (cause.equals(loggedCause)) {
+            LOG.debug("Lease {}: {}; retrying", setup.term.name(), failure, thrown);
+        } else {
+            LOG.warn("Lease {}: {}; retrying", setup.term.name(), failure, thrown);
         }
+        loggedCause = cause;
+        setup.onFailure.run();
+    }
 
-        private void enter(State next, long nowNs) {
-            state = next;
-            sinceNs = nowNs;
+    private void stopped() {
+        if (state == State.RUNNING) {
+            enter(State.STOP_SEEN);
+        } else if (state == State.STOP_SEEN) {
+            enter(State.STOPPED);
+            streak.reset();
+            stoppedByApplication();
         }
+    }
+
+    private void stoppedByApplication() {
+        if (setup.onStop == ListenerStopPolicy.STEP_DOWN) {
+            LOG.warn(
+                    "Lease {}: listener {} was stopped on the leader; stepping down",
+                    setup.term.name(),
+                    container.name());
+            setup.lease.stepDown();
+        } else {
+            LOG.warn(
+                    "Lease {}: listener {} was stopped on the leader, so no instance consumes its messages. Start it"
+                            + " again, or set lease.on-listener-stop=step-down to let another instance take over",
+                    setup.term.name(),
+                    container.name());
+        }
+    }
+
+    private String subject() {
+        return "Listener " + container.name();
+    }
+
+    private void proceedAfter(long delayNs) {
+        cancel();
+        alarm = setup.runtime.runAfter(delayNs, this::proceed);
+    }
+
+    private boolean hasLastedATtl() {
+        return setup.runtime.nowNs() - sinceNs >= ttlNs;
+    }
+
+    private void enter(State next) {
+        state = next;
+        sinceNs = setup.runtime.nowNs();
     }
 }

@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.FailureStreak;
 import io.leasehold.spring.internal.Waits;
 import io.leasehold.spring.internal.stream.StreamLifecycle;
-import io.leasehold.spring.internal.stream.StreamStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -22,13 +22,15 @@ final class ManagedContainer {
 
     private final ContainerAdapter container;
     private final Executor workers;
+    private final FailureStreak streak;
     private volatile CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
     private CompletableFuture<Void> currentStop = CompletableFuture.completedFuture(null);
     private boolean stopping;
 
-    ManagedContainer(ContainerAdapter container, Executor workers) {
+    ManagedContainer(ContainerAdapter container, Executor workers, FailureStreak streak) {
         this.container = container;
         this.workers = workers;
+        this.streak = streak;
     }
 
     String name() {
@@ -57,8 +59,26 @@ final class ManagedContainer {
     }
 
     /** Empty unless the container is a stream, which reconnects by itself. */
-    Stream<StreamStatus> stream() {
-        return container.lifecycle() instanceof StreamLifecycle stream ? Stream.of(stream.status()) : Stream.empty();
+    Stream<StreamLifecycle> stream() {
+        return container.lifecycle() instanceof StreamLifecycle stream ? Stream.of(stream) : Stream.empty();
+    }
+
+    FailureStreak streak() {
+        return streak;
+    }
+
+    /** The failures of its starts, and those of its readings if it is a stream. */
+    Stream<FailureStreak> streaks() {
+        return Stream.concat(Stream.of(streak), stream().map(StreamLifecycle::streak));
+    }
+
+    /** Whether it fails or has stopped, other than with an exhausted streak. */
+    boolean hasNewProblem() {
+        if (stream().anyMatch(StreamLifecycle::hasHangingEvent)) {
+            return true;
+        }
+        return streaks().noneMatch(FailureStreak::isExhausted)
+                && (!isRunning() || streaks().anyMatch(each -> each.failure() != null));
     }
 
     int inFlight() {

@@ -8,6 +8,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.List;
@@ -21,16 +22,14 @@ import org.springframework.context.Lifecycle;
 import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.ContextStartedEvent;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
-import org.springframework.util.ClassUtils;
 
 /** Runs one lease and its {@link ContainerGroup} in an application context, as {@link LeaderLifecycle} describes. Thread-safe. */
 public final class ManagedLease {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLifecycle.class);
-    private static final SimpleAsyncTaskExecutor WORKERS = workers();
 
     private final LeaderLease lease;
     private final List<String> listenerNames;
+    private final LeaseRuntime runtime;
     private final ContainerGroup group;
     private final ApplicationContext context;
     private final LeadershipEvents events;
@@ -53,16 +52,11 @@ public final class ManagedLease {
             Duration phaseTimeout) {
         this.lease = lease;
         this.listenerNames = List.copyOf(listenerNames);
-        this.group = new ContainerGroup(lease, startAttempts, WORKERS);
+        this.runtime = LeaseRuntime.of(context);
+        this.group = new ContainerGroup(lease, startAttempts, runtime);
         this.context = context;
         this.events = new LeadershipEvents(context);
         this.phaseTimeout = phaseTimeout;
-    }
-
-    private static SimpleAsyncTaskExecutor workers() {
-        SimpleAsyncTaskExecutor workers = new SimpleAsyncTaskExecutor("lease-listeners-");
-        workers.setDaemon(true);
-        return workers;
     }
 
     public LeaderLease lease() {
@@ -164,9 +158,9 @@ public final class ManagedLease {
     }
 
     public void onAcquired(Lease term) {
-        acquiredNs = System.nanoTime();
+        acquiredNs = runtime.nowNs();
         surrendered = null;
-        withContextClassLoader(() -> {
+        LeaseRuntime.runWith(context.getClassLoader(), () -> {
             group.admission().preparation().run(term, () -> {
                 group.beginTerm(term);
                 events.publish(new LeadershipAcquired(term.name(), term.holder(), term.epoch()));
@@ -180,8 +174,8 @@ public final class ManagedLease {
         group.beginStop();
         group.admission().jobs().onTerm(null);
         surrendered = term;
-        Duration held = Duration.ofNanos(System.nanoTime() - acquiredNs);
-        withContextClassLoader(() -> {
+        Duration held = Duration.ofNanos(runtime.nowNs() - acquiredNs);
+        LeaseRuntime.runWith(context.getClassLoader(), () -> {
             List<Throwable> failures = events.publish(new LeadershipLost(term.name(), term.epoch(), reason, held));
             group.awaitStopped();
             group.admission().jobs().writeRecords(term);
@@ -194,24 +188,9 @@ public final class ManagedLease {
         });
     }
 
-    /**
-     * After a restart by Spring Boot's developer tools, the election's threads may still have the class loader of the previous
-     * context. The listeners' threads would inherit it.
-     */
-    private void withContextClassLoader(Runnable work) {
-        ClassLoader before = ClassUtils.overrideThreadContextClassLoader(context.getClassLoader());
-        try {
-            work.run();
-        } finally {
-            if (before != null) {
-                Thread.currentThread().setContextClassLoader(before);
-            }
-        }
-    }
-
     /** Closes the lease on a worker thread, or on this thread if no worker can be started. */
     public CompletableFuture<Void> closeAsync() {
-        return closeAsync(WORKERS);
+        return closeAsync(runtime.workers());
     }
 
     CompletableFuture<Void> closeAsync(Executor workers) {
@@ -267,7 +246,8 @@ public final class ManagedLease {
         if (context instanceof Lifecycle lifecycle && lifecycle.isRunning()) {
             contend();
         }
-        group.admission().jobs().writeRecordsOn(WORKERS);
+        group.offerIfDue();
+        group.admission().jobs().writeRecordsOn(runtime.workers());
     }
 
     private void warnOfShortPhase() {

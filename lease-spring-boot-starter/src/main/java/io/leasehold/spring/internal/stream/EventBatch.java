@@ -74,7 +74,7 @@ record EventBatch<E>(
     }
 
     /** The state or another lease has failed, while this term goes on. */
-    private static boolean isOfLease(Exception failure) {
+    static boolean isOfLease(Throwable failure) {
         return Stream.of(NotHolderException.class, StateFenceException.class, StateStoreException.class)
                 .anyMatch(type -> Causes.include(failure, type));
     }

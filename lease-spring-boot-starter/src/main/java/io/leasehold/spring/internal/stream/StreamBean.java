@@ -1,15 +1,17 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.internal.LeaseRuntime;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** One {@link LeaderStream} bean, its current runners and its counts. Thread-safe. */
 final class StreamBean {
@@ -20,11 +22,11 @@ final class StreamBean {
      *
      * @param names the names of all streams
      * @param readers creates the thread of each reading
-     * @param workers runs what may block
      */
-    record Setup(Set<String> names, LongSupplier nanoTime, ThreadFactory readers, Executor workers) {}
+    record Setup(Set<String> names, LeaseRuntime runtime, ThreadFactory readers) {}
 
     final String name;
+    final String key;
     final LeaderStream stream;
     final StreamLease lease;
     final EventTransactions transactions;
@@ -34,9 +36,11 @@ final class StreamBean {
     final LongAdder failures = new LongAdder();
     final LongAdder forgottenPositions = new LongAdder();
     private final Set<StreamRunner> runners = ConcurrentHashMap.newKeySet();
+    private final Map<Integer, StreamFailures> failuresByPartition = new ConcurrentHashMap<>();
 
     StreamBean(String name, LeaderStream stream, StreamLease lease, EventTransactions transactions, Setup setup) {
         this.name = name;
+        this.key = KEY_PREFIX + name;
         this.stream = stream;
         this.lease = lease;
         this.transactions = transactions;
@@ -46,8 +50,8 @@ final class StreamBean {
     /** {@link #stop} must follow. */
     StreamRunner start(StreamOwner owner) {
         StreamRunner runner = new StreamRunner(this, owner);
-        runner.poll();
         runners.add(runner);
+        runner.poll();
         return runner;
     }
 
@@ -61,8 +65,20 @@ final class StreamBean {
         runners.forEach(StreamRunner::poll);
     }
 
+    /** @param partition null if the lease has no partitions */
+    StreamFailures failuresOf(@Nullable Integer partition) {
+        return failuresByPartition.computeIfAbsent(
+                Objects.requireNonNullElse(partition, 0),
+                first -> new StreamFailures(new FailureStreak(
+                        lease.settings(), lease.attempts(), setup.runtime().clock())));
+    }
+
+    boolean hasHangingEvent() {
+        return runners.stream().anyMatch(StreamRunner::hasHangingEvent);
+    }
+
     long nowNs() {
-        return setup.nanoTime().getAsLong();
+        return setup.runtime().nowNs();
     }
 
     StreamStatus status() {

@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.stream;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.FailureStreak;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
@@ -12,6 +13,7 @@ public final class StreamLifecycle implements SmartLifecycle {
     private final LeaderLease lease;
     private final ListenerContainer container;
     private volatile @Nullable StreamRunner runner;
+    private volatile Runnable onGiveUp = () -> {};
 
     StreamLifecycle(StreamBean bean, LeaderLease lease) {
         this.bean = bean;
@@ -31,11 +33,24 @@ public final class StreamLifecycle implements SmartLifecycle {
         return bean.status();
     }
 
+    public FailureStreak streak() {
+        return bean.failuresOf(null).streak;
+    }
+
+    public boolean hasHangingEvent() {
+        return bean.hasHangingEvent();
+    }
+
+    /** See {@link StreamOwner#giveUp()}. */
+    public void onGiveUp(Runnable action) {
+        onGiveUp = action;
+    }
+
     @Override
     public void start() {
         Lease term = lease.current().orElseThrow();
         runner = bean.start(
-                new StreamOwner(term.state(), null, term::isSurrendering, this::admit, reason -> stepDown(term)));
+                new StreamOwner(term.state(), null, term::isSurrendering, this::admit, reason -> onGiveUp.run()));
     }
 
     private void admit(Runnable event) {
@@ -44,12 +59,6 @@ public final class StreamLifecycle implements SmartLifecycle {
             event.run();
         } finally {
             container.leave();
-        }
-    }
-
-    private void stepDown(Lease term) {
-        if (!term.isSurrendering()) {
-            lease.stepDown();
         }
     }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param partition null if the lease has no partitions
  * @param ending whether the work has to stop
  * @param admit runs an event as the owner's work, so that its transactions are fenced
- * @param giveUp lets another instance take over; receives the reason
+ * @param giveUp called after each round of failed attempts, so that another instance can try; receives the reason
  */
 record StreamOwner(
         LeaderState state,

@@ -41,6 +41,7 @@ final class StreamReading implements LeaderStream.Reading {
     private final StreamOwner owner;
     private final String description;
     private final String key;
+    private final Runnable onEnd;
 
     private final Thread thread;
     private final ReentrantLock eventLock = new ReentrantLock();
@@ -56,11 +57,13 @@ final class StreamReading implements LeaderStream.Reading {
     private volatile boolean moved;
     private volatile @Nullable Ending ending;
 
-    StreamReading(StreamBean bean, StreamOwner owner, String description) {
+    /** @param onEnd called once, and must not block */
+    StreamReading(StreamBean bean, StreamOwner owner, String description, Runnable onEnd) {
         this.bean = bean;
         this.owner = owner;
         this.description = description;
-        this.key = StreamBean.KEY_PREFIX + bean.name;
+        this.key = bean.key;
+        this.onEnd = onEnd;
 
         this.begunNs = bean.nowNs();
         this.activeNs = begunNs;
@@ -230,6 +233,7 @@ final class StreamReading implements LeaderStream.Reading {
             // Each on its own thread: closing a reader can block until the socket below it is closed.
             connections.forEach(this::closeOnWorker);
             connections.clear();
+            onEnd.run();
         }
     }
 
@@ -242,9 +246,7 @@ final class StreamReading implements LeaderStream.Reading {
                 open.end();
             }
         };
-        try {
-            bean.setup.workers().execute(closing);
-        } catch (RuntimeException | Error noThread) {
+        if (!bean.setup.runtime().tryRun(closing)) {
             closing.run();
         }
     }

@@ -1,22 +1,25 @@
 package io.leasehold.spring.internal.stream;
 
+import io.leasehold.NotHolderException;
+import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.internal.Causes;
-import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.internal.FailureStreak.Kind;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.stream.StreamReading.End;
 import io.leasehold.spring.internal.stream.StreamReading.Ending;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.util.backoff.BackOffExecution;
 
 /**
- * Keeps one stream connected for one term or partition. It reconnects with a back-off, and gives up after repeated failures.
- * Thread-safe.
+ * Keeps one stream connected for one term or partition. It reconnects with the pauses of its {@link FailureStreak}. Thread-safe.
  *
  * <p>A reading has failed if it throws, if an event fails, or if it ends before the source has sent anything. Earlier failures
  * are forgotten once an event commits, or once a source that answers has stayed connected for a ttl.
@@ -27,26 +30,26 @@ final class StreamRunner {
     private final StreamBean bean;
     private final StreamOwner owner;
     private final String description;
+    private final StreamFailures failures;
+    private final FailureStreak streak;
 
     /** Null during a back-off. */
     private @Nullable StreamReading reading;
 
     private boolean finishing;
     private boolean stopped;
-    private long connectAtNs;
     private long activeNs;
-    private int failures;
-    private BackOffExecution backOff;
-    private @Nullable String failure;
+    private Future<?> alarm = CompletableFuture.completedFuture(null);
 
     StreamRunner(StreamBean bean, StreamOwner owner) {
         this.bean = bean;
         this.owner = owner;
         this.description = "Lease " + bean.lease.name() + ": stream " + bean.name
                 + (owner.partition() == null ? "" : ", partition " + owner.partition());
-        this.backOff = Waits.backOff(bean.lease.settings());
-        this.connectAtNs = bean.nowNs();
-        this.activeNs = connectAtNs;
+        this.failures = bean.failuresOf(owner.partition());
+        this.streak = failures.streak;
+        this.activeNs = bean.nowNs();
+        failures.resumeAt(owner.state().get(bean.key));
         warnOfOrphans();
     }
 
@@ -80,18 +83,23 @@ final class StreamRunner {
     private synchronized void finishIfEnded() {
         StreamReading current = reading;
         if (current != null && current.ending() != null && !finishing) {
-            bean.setup.workers().execute(() -> finish(current));
-            finishing = true;
+            finishing = bean.setup.runtime().tryRun(() -> finish(current));
         }
     }
 
     private synchronized @Nullable StreamReading connectIfDue() {
-        if (reading == null
-                && !stopped
-                && bean.nowNs() - connectAtNs >= 0
-                && !owner.ending().getAsBoolean()) {
-            failure = null;
-            reading = new StreamReading(bean, owner, description);
+        if (reading != null || stopped || owner.ending().getAsBoolean()) {
+            return reading;
+        }
+        LeaseRuntime runtime = bean.setup.runtime();
+        alarm.cancel(false);
+        long leftNs = streak.pauseLeftNs();
+        if (leftNs > 0) {
+            alarm = runtime.runAfter(leftNs, this::poll);
+        } else {
+            streak.runsAgain();
+            // On a worker, because the reading reports its end under its own lock.
+            reading = new StreamReading(bean, owner, description, () -> runtime.tryRun(this::finishIfEnded));
             reading.start();
         }
         return reading;
@@ -107,11 +115,13 @@ final class StreamRunner {
         StreamReading last;
         synchronized (this) {
             stopped = true;
+            alarm.cancel(false);
             last = reading;
         }
         if (last != null) {
             last.end(End.STOPPED, null);
             awaitEnd(last);
+            resetIfRecovered(last);
         }
     }
 
@@ -126,53 +136,56 @@ final class StreamRunner {
 
     private void finish(StreamReading ended) {
         awaitEnd(ended);
-        String reason = scheduleReconnect(ended, Objects.requireNonNull(ended.ending()));
+        String reason = beginPause(ended, Objects.requireNonNull(ended.ending()));
         if (reason != null) {
             owner.giveUp().accept(reason);
         }
+        poll();
     }
 
-    /** Returns the reason to give up instead, if there is one. */
-    private synchronized @Nullable String scheduleReconnect(StreamReading ended, Ending ending) {
-        reading = null;
-        finishing = false;
+    private void rememberPosition() {
+        try {
+            failures.pausesAt(owner.state().get(bean.key));
+        } catch (NotHolderException termEnded) {
+            LOG.debug("{}: the position can't be read after the term", description, termEnded);
+        }
+    }
+
+    /** Returns the failure if it ends a round of attempts. */
+    private synchronized @Nullable String beginPause(StreamReading ended, Ending ending) {
         activeNs = ended.hasAnswered() ? ended.activeNs() : activeNs;
         if (stopped || owner.ending().getAsBoolean()) {
+            // The reading stays, for stop().
             return null;
         }
+        reading = null;
+        finishing = false;
+        resetIfRecovered(ended);
+        rememberPosition();
         bean.reconnects.increment();
-        boolean failed = ending.cause() != null || !ended.hasAnswered();
-        if (!failed || hasRecovered(ended, ending)) {
-            failures = 0;
-            backOff = Waits.backOff(bean.lease.settings());
+        Throwable cause = ending.cause();
+        if (cause == null && ended.hasAnswered()) {
+            streak.closed(ended.begunNs());
+            if (ending.end() == End.SILENT) {
+                LOG.warn("{}: {}; reconnecting", description, describe(ending));
+            }
+            return null;
         }
-        connectAtNs = bean.nowNs() + TimeUnit.MILLISECONDS.toNanos(backOff.nextBackOff());
-        if (failed) {
-            return countFailure(ending);
-        }
-        if (ending.end() == End.SILENT) {
-            LOG.warn("{}: {}; reconnecting", description, describe(ending));
-        }
-        return null;
-    }
-
-    /** A keep-alive isn't enough for an event that fails, or that event would be retried here for ever. */
-    private boolean hasRecovered(StreamReading ended, Ending ending) {
-        return ended.hasMoved()
-                || (ended.hasAnswered()
-                        && ending.end() != End.EVENT_FAILED
-                        && bean.nowNs() - ended.begunNs()
-                                >= bean.lease.settings().ttl().toNanos());
-    }
-
-    private @Nullable String countFailure(Ending ending) {
         bean.failures.increment();
-        failures++;
-        stopped = failures >= bean.lease.attempts();
-        failure =
-                description + " failed, attempt " + failures + " of " + bean.lease.attempts() + ": " + describe(ending);
-        LOG.warn("{}; {}", failure, stopped ? "another instance can take over" : "reconnecting", ending.cause());
-        return stopped ? failure : null;
+        boolean ofEvent = cause != null && ending.end() == End.EVENT_FAILED && !EventBatch.isOfLease(cause);
+        String failure = streak.failed(description, ofEvent ? Kind.EVENT : Kind.CONNECTION, describe(ending));
+        LOG.warn("{}; reconnecting in {}", failure, LeaseClock.seconds(streak.pauseLeftNs()), cause);
+        return streak.hasFinishedARound() ? failure : null;
+    }
+
+    /** A keep-alive isn't enough for an event that fails, or that event would never use up its attempts. */
+    private void resetIfRecovered(StreamReading ended) {
+        boolean lasted =
+                bean.nowNs() - ended.begunNs() >= bean.lease.settings().ttl().toNanos();
+        boolean eventFailed = Objects.requireNonNull(ended.ending()).end() == End.EVENT_FAILED;
+        if (ended.hasMoved() || (lasted && ended.hasAnswered() && !eventFailed)) {
+            streak.reset();
+        }
     }
 
     /** Omits the exception's message, which may quote an event. */
@@ -197,11 +210,16 @@ final class StreamRunner {
         return Duration.ofNanos(Math.max(0, bean.nowNs() - lastNs));
     }
 
+    synchronized boolean hasHangingEvent() {
+        return reading != null && reading.isInEvent() && isOverdue(reading);
+    }
+
     /** Not null during the back-off after a failure, and while an event hangs. */
-    synchronized @Nullable String failure() {
-        return reading != null && reading.isInEvent() && isOverdue(reading)
+    @Nullable
+    String failure() {
+        return hasHangingEvent()
                 ? description + ": an event hasn't finished within " + bean.lease.silenceTimeout()
                         + ". A thread dump shows where it waits"
-                : failure;
+                : streak.failure();
     }
 }

@@ -4,16 +4,13 @@ import io.leasehold.internal.Workers;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.LeaseRuntime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -26,29 +23,22 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 /** The {@link LeaderStream} beans of an application context. It has none until all singletons exist. Thread-safe. */
 public final class Streams implements SmartInitializingSingleton, DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
-    private static final long POLL_INTERVAL_MS = 50;
 
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<List<StreamLease>> leases;
     private final Set<String> partitioned = ConcurrentHashMap.newKeySet();
 
-    /** Has no thread until there is a stream. */
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(Workers.daemons("lease-streams"));
+    private final LeaseRuntime runtime;
+    private final CompletableFuture<Void> destroyed = new CompletableFuture<>();
 
     private final List<StreamLifecycle> lifecycles = new ArrayList<>();
     private volatile List<StreamBean> streams = List.of();
-    private LongSupplier nanoTime = System::nanoTime;
     private boolean found;
 
-    public Streams(ConfigurableListableBeanFactory beans, Supplier<List<StreamLease>> leases) {
+    public Streams(ConfigurableListableBeanFactory beans, Supplier<List<StreamLease>> leases, LeaseRuntime runtime) {
         this.beans = beans;
         this.leases = leases;
-    }
-
-    /** Replaces the clock, before all singletons exist. */
-    synchronized void setClock(LongSupplier clock) {
-        nanoTime = clock;
+        this.runtime = runtime;
     }
 
     /** Also called by the container registry, which may run first. */
@@ -65,10 +55,9 @@ public final class Streams implements SmartInitializingSingleton, DisposableBean
             return;
         }
         StreamLeases resolver = new StreamLeases(beans, leases.get(), partitioned);
-        StreamBean.Setup setup = new StreamBean.Setup(Set.copyOf(names), nanoTime, readers(), Workers.SHARED);
+        StreamBean.Setup setup = new StreamBean.Setup(Set.copyOf(names), runtime, readers());
         streams = names.stream().map(name -> create(name, resolver, setup)).toList();
-        Future<?> unused =
-                timer.scheduleWithFixedDelay(this::poll, POLL_INTERVAL_MS, POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        runtime.repeat(() -> streams.forEach(StreamBean::poll), LeaseRuntime.POLL_INTERVAL, destroyed);
     }
 
     private StreamBean create(String name, StreamLeases resolver, StreamBean.Setup setup) {
@@ -90,15 +79,6 @@ public final class Streams implements SmartInitializingSingleton, DisposableBean
             thread.setContextClassLoader(beans.getBeanClassLoader());
             return thread;
         };
-    }
-
-    void poll() {
-        try {
-            streams.forEach(StreamBean::poll);
-        } catch (Throwable e) {
-            // An exception would end the polling for good.
-            LOG.warn("Can't check the streams; retrying", e);
-        }
     }
 
     /** The containers of the streams that follow a lease without partitions. */
@@ -127,6 +107,6 @@ public final class Streams implements SmartInitializingSingleton, DisposableBean
 
     @Override
     public void destroy() {
-        timer.shutdownNow();
+        destroyed.complete(null);
     }
 }

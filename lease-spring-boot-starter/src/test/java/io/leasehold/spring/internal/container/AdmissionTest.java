@@ -10,6 +10,7 @@ import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
@@ -31,7 +32,8 @@ import org.springframework.context.support.GenericApplicationContext;
 class AdmissionTest {
     private final LeaderLease lease = new LeaderLease(LeaderLifecycleTest.SETTINGS, MemoryStores.lease(), null);
     private final GenericApplicationContext context = new GenericApplicationContext();
-    private final ContainerGroup listeners = new ContainerGroup(lease, 1, Runnable::run);
+    private final ContainerGroup listeners =
+            new ContainerGroup(lease, 1, TestClock.running().runtime(Runnable::run));
 
     @BeforeEach
     void lead() {
@@ -72,7 +74,8 @@ class AdmissionTest {
         draining.start();
         await().until(draining::isHeld);
         Lease term = draining.current().orElseThrow();
-        ContainerGroup followers = new ContainerGroup(draining, 1, Runnable::run);
+        ContainerGroup followers =
+                new ContainerGroup(draining, 1, TestClock.running().runtime(Runnable::run));
         followers.beginTerm(term);
         ListenerContainer container = new ListenerContainer("orders", new FakeContainer("orders"));
         Internals.adapterOf(container).gate().join(followers);
@@ -104,7 +107,8 @@ class AdmissionTest {
             });
             draining.start();
             await().until(() -> draining.isHeld() && draining.counts().acquired() == 1);
-            ContainerGroup group = new ContainerGroup(draining, 1, Runnable::run);
+            ContainerGroup group =
+                    new ContainerGroup(draining, 1, TestClock.running().runtime(Runnable::run));
             group.beginTerm(draining.current().orElseThrow());
             ContainerAdapter container =
                     Internals.adapterOf(new ListenerContainer("orders", new FakeContainer("orders")));

@@ -6,19 +6,19 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.TestClock;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenerStopPolicy;
-import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.Replica;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,20 +48,16 @@ class ContainerSupervisorTest {
             return failure.get();
         }
     };
-    private final List<ManagedContainer> followed =
-            List.of(new ManagedContainer(Internals.adapterOf(reporting), Runnable::run));
-    private final GroupProgress progress = new GroupProgress(SETTINGS.drainTimeout());
+    private final TestClock clock = TestClock.stopped();
+    private final ContainerGroup group = new ContainerGroup(lease, 3, clock.runtime(Runnable::run));
     private Lease term;
-    private ContainerSupervisor supervisor;
-    private long nowNs;
 
     @BeforeEach
     void lead() {
         lease.start();
         await().until(lease::isHeld);
         term = lease.current().orElseThrow();
-        progress.enter(Stage.STARTED);
-        supervisor = new ContainerSupervisor(term, SETTINGS, 3, ListenerStopPolicy.WARN, progress, lease::stepDown);
+        group.beginTerm(term);
     }
 
     @AfterEach
@@ -70,24 +66,24 @@ class ContainerSupervisorTest {
     }
 
     @Test
-    void aFailedContainerIsRestartedAfterGrowingPausesAndThenTheLeaderStepsDown() {
+    void aFailedContainerIsRestartedAfterGrowingPausesAndThenTheLeaseIsOffered() {
         start();
         for (int pause : List.of(1000, 2000)) {
             breakDown();
-            assertThat(progress.startFailure()).contains("feed failed", "permission denied");
+            assertThat(group.status().startFailure()).contains("feed failed", "permission denied");
             pollAfter(pause - 1);
             assertThat(container.isRunning()).isFalse();
             pollAfter(1);
             assertThat(container.isRunning()).isTrue();
             pollAfter(1);
-            assertThat(progress.startFailure()).isNull();
+            assertThat(group.status().startFailure()).isNull();
             assertThat(term.isSurrendering()).isFalse();
         }
 
         breakDown();
 
-        assertThat(term.isSurrendering()).isTrue();
-        assertThat(progress.startFailures()).isEqualTo(3);
+        assertThat(Terms.of(term).wasOffered()).isTrue();
+        assertThat(group.status().startFailures()).isEqualTo(3);
     }
 
     @Test
@@ -114,7 +110,7 @@ class ContainerSupervisorTest {
         pollAfter(1000);
         pollAfter(1);
 
-        assertThat(progress.startFailure()).contains("attempt 2 of 3", "no such topic");
+        assertThat(group.status().startFailure()).contains("attempt 2 of 3", "no such topic");
         assertThat(container.isRunning()).isFalse();
     }
 
@@ -161,6 +157,8 @@ class ContainerSupervisorTest {
 
     @Test
     void neitherAContainerThatNeverRanNorABriefStopIsReported(CapturedOutput output) {
+        group.startAll(term, ListenerStopPolicy.WARN);
+        group.add(Internals.adapterOf(reporting));
         pollAfter(1000);
         pollAfter(1000);
         container.start();
@@ -227,8 +225,8 @@ class ContainerSupervisorTest {
     }
 
     private void start() {
-        container.start();
-        supervisor.expectRunning(followed);
+        group.add(Internals.adapterOf(reporting));
+        group.startAll(term, ListenerStopPolicy.WARN);
     }
 
     private void breakDown() {
@@ -237,7 +235,7 @@ class ContainerSupervisorTest {
     }
 
     private void pollAfter(long millis) {
-        nowNs += TimeUnit.MILLISECONDS.toNanos(millis);
-        supervisor.poll(followed, nowNs);
+        clock.advance(Duration.ofMillis(millis));
+        group.reconcile();
     }
 }

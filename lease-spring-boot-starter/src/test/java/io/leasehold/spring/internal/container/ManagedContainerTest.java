@@ -2,9 +2,12 @@ package io.leasehold.spring.internal.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.LeaseSettings;
+import io.leasehold.TestClock;
 import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.FailureStreak;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
@@ -12,8 +15,10 @@ import org.junit.jupiter.api.Test;
 class ManagedContainerTest {
     private final FakeContainer fake = new FakeContainer("fake");
     private final Executor sameThread = Runnable::run;
-    private final ManagedContainer container =
-            new ManagedContainer(Internals.adapterOf(new ListenerContainer("fake", fake)), sameThread);
+    private final ManagedContainer container = new ManagedContainer(
+            Internals.adapterOf(new ListenerContainer("fake", fake)),
+            sameThread,
+            new FailureStreak(LeaseSettings.builder("orders").build(), 1, TestClock.stopped()));
 
     @Test
     void aStartNeverPrecedesTheEndOfTheStopBeforeIt() {

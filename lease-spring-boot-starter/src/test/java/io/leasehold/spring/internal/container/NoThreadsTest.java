@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
@@ -37,7 +38,7 @@ class NoThreadsTest {
     @Test
     void theNextPollStopsAContainerThatRunsOnAStandby() {
         FakeContainer container = new FakeContainer("orders");
-        ContainerGroup group = new ContainerGroup(lease, 1, workers);
+        ContainerGroup group = new ContainerGroup(lease, 1, TestClock.stopped().runtime(workers));
         group.add(Internals.adapterOf(new ListenerContainer("orders", container)));
         container.start();
         assertThatCode(group::reconcile).doesNotThrowAnyException();

@@ -48,7 +48,7 @@ class StartRetryTest {
             assertThat(replica.lease().requireEpoch()).isEqualTo(1);
             assertThat(replica.listeners().startFailures()).isEqualTo(2);
             assertThat(replica.listeners().startFailure()).isNull();
-            assertThat(output).containsOnlyOnce("could not be started: [broken]");
+            assertThat(output).containsOnlyOnce("Listener broken failed");
         }
     }
 
@@ -63,7 +63,8 @@ class StartRetryTest {
             assertThat(sound.isRunning()).isFalse();
             assertThat(broken.isRunning()).isFalse();
             assertThat(Collections.frequency(broken.calls(), "start")).isEqualTo(5);
-            assertThat(replica.listeners().startFailure()).contains("[broken]", "attempt 5 of 5", "no such topic");
+            assertThat(replica.listeners().startFailure())
+                    .contains("Listener broken failed, attempt 5 of 5", "no such topic");
             assertThat(replica.events().published().get(1))
                     .isInstanceOfSatisfying(
                             LeadershipLost.class,

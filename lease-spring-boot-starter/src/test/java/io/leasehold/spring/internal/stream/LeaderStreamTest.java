@@ -18,6 +18,7 @@ import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,8 +28,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -326,29 +324,19 @@ class LeaderStreamTest {
     @Test
     void theSilenceTimeoutOfTheLeaseReplacesASilentConnection() {
         Source source = new Source();
-        AtomicLong nowNs = new AtomicLong();
         application(source)
-                .withPropertyValues("lease.leases.feed.silence-timeout=30s")
-                .withInitializer(context -> context.getBeanFactory().addBeanPostProcessor(new BeanPostProcessor() {
-                    @Override
-                    public Object postProcessBeforeInitialization(Object bean, String name) {
-                        if (bean instanceof Streams streams) {
-                            streams.setClock(nowNs::get);
-                        }
-                        return bean;
-                    }
-                }))
+                .withPropertyValues("lease.leases.feed.silence-timeout=10m")
                 .run(context -> {
-                    source.reading(0).keepAlive("7");
+                    Reading silent = source.reading(0);
+                    silent.keepAlive("7");
 
-                    nowNs.addAndGet(TimeUnit.SECONDS.toNanos(30));
-                    await().until(() ->
-                            context.getBean(Streams.class).status().get(0).reconnects() == 1
-                                    && listeners(context).startFailure() == null
-                                    && source.partitions().isEmpty());
-                    nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1));
+                    context.getBean(TestClock.class).advance(Duration.ofMinutes(10));
 
+                    await().until(() -> !source.reading(0).equals(silent));
                     assertThat(source.reading(0).position()).contains("7");
+                    assertThat(context.getBean(Streams.class).status().get(0).reconnects())
+                            .isOne();
+                    assertThat(listeners(context).startFailures()).isZero();
                 });
     }
 

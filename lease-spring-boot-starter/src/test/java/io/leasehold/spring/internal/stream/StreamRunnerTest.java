@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.state.LeaderState;
+import io.leasehold.state.StateStoreException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +28,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -44,7 +45,7 @@ class StreamRunnerTest {
 
     private record Connection(Reading reading, CompletableFuture<Boolean> open) {}
 
-    private final AtomicLong nowNs = new AtomicLong();
+    private final TestClock clock = TestClock.stopped();
     private final AtomicBoolean ending = new AtomicBoolean();
     private final AtomicBoolean noThreads = new AtomicBoolean();
     private final Entries state = new Entries();
@@ -117,7 +118,7 @@ class StreamRunnerTest {
     }
 
     @Test
-    void theBackOffDoublesAndRepeatedFailuresGiveUp() throws Exception {
+    void theBackOffDoublesAndGoesOnAfterGivingUp() throws Exception {
         Running stream = start(blocking);
         stream.drop(connection());
         stream.advance(RETRY);
@@ -133,9 +134,106 @@ class StreamRunnerTest {
 
         stream.drop(connection());
         await().until(() -> givenUp.size() == 1);
-        stream.advance(TTL);
-        assertThat(stream.status().readings()).isZero();
         assertThat(stream.status().failures()).isEqualTo(3);
+        for (int seconds : List.of(4, 8, 15, 15)) {
+            stream.expectPause(Duration.ofSeconds(seconds));
+            stream.drop(connection());
+        }
+        assertThat(stream.status().failure()).contains("attempt 7:");
+        await().until(() -> givenUp.size() == 2);
+    }
+
+    @Test
+    void thePauseAfterAFailingEventGrowsToTenTtlsAcrossTerms() throws Exception {
+        Running stream = start(blocking);
+
+        for (int seconds : List.of(1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300)) {
+            stream.failEvent(connection());
+            stream = stream.inNextTerm();
+            assertThat(stream.status().failure()).contains("an event failed");
+            stream.expectPause(Duration.ofSeconds(seconds));
+        }
+    }
+
+    @Test
+    void aFailingCommitOfThePositionGetsThePausesOfAConnection() throws Exception {
+        Running stream = start(blocking);
+
+        for (int seconds : List.of(1, 2, 4, 8, 15, 15)) {
+            Reading reading = connection().reading;
+            stream.awaitEnd(() -> assertThatThrownBy(() -> reading.handle("1", () -> {
+                        throw new StateStoreException("The store is down", new IOException());
+                    }))
+                    .isInstanceOf(StateStoreException.class));
+            stream.expectPause(Duration.ofSeconds(seconds));
+        }
+    }
+
+    @Test
+    void aNewPositionEndsTheBackOff() throws Exception {
+        Running stream = start(blocking);
+        stream.failEvent(connection());
+        stream.expectPause(RETRY);
+        stream.failEvent(connection());
+
+        state.commit("stream.orders", "repaired");
+        stream = stream.inNextTerm();
+
+        assertThat(stream.status().readings()).isOne();
+        stream.failEvent(connection());
+        assertThat(stream.status().failure()).contains("attempt 1 of 3");
+    }
+
+    @Test
+    void failuresFromLongAgoAreForgottenInANewTerm() throws Exception {
+        Running stream = start(blocking);
+        stream.drop(connection());
+        stream.stop();
+
+        clock.advance(Duration.ofHours(2));
+        stream = stream.inNextTerm();
+        stream.drop(connection());
+
+        assertThat(stream.status().failure()).contains("attempt 1 of 3");
+    }
+
+    @Test
+    void aSourceThatClosesEachConnectionAtOnceIsReconnectedLessAndLessOften() throws Exception {
+        Running stream = start(blocking);
+
+        for (int seconds : List.of(1, 2, 4, 8, 15, 15)) {
+            stream.closeAfter(Duration.ZERO, connection());
+            stream.expectPause(Duration.ofSeconds(seconds));
+        }
+
+        assertThat(stream.status().failures()).isZero();
+        assertThat(givenUp).isEmpty();
+        Connection delivering = connection();
+        delivering.reading.handle("1", () -> {});
+        stream.closeAfter(Duration.ZERO, delivering);
+        stream.expectPause(RETRY);
+    }
+
+    @Test
+    void aLongPollIsRepeatedAfterTheRetryDelay() throws Exception {
+        Running stream = start(blocking);
+
+        for (int i = 0; i < 8; i++) {
+            stream.closeAfter(Duration.ofSeconds(20), connection());
+            stream.expectPause(RETRY);
+        }
+    }
+
+    @Test
+    void aReconnectNeedsNoPoll() throws Exception {
+        Running stream = start(blocking);
+
+        connection().open.completeExceptionally(new IOException("reset"));
+
+        await().until(() -> {
+            clock.advance(RETRY);
+            return stream.status().reconnects() == 1 && stream.status().readings() == 1;
+        });
     }
 
     @Test
@@ -377,7 +475,8 @@ class StreamRunnerTest {
 
         assertThatThrownBy(() -> first.reading.handle("1", StreamRunnerTest::fail))
                 .isInstanceOf(ArithmeticException.class);
-        assertThatThrownBy(() -> stream.advance(RETRY)).isInstanceOf(OutOfMemoryError.class);
+        stream.advance(RETRY);
+        assertThat(stream.status().reconnects()).isZero();
         stream.awaitEnd(() -> noThreads.set(false));
         stream.advance(RETRY);
 
@@ -421,12 +520,19 @@ class StreamRunnerTest {
                 stream,
                 new StreamLease(settings, null, List.of(), 3, SILENCE),
                 EventTransactions.NONE,
-                new StreamBean.Setup(Set.of("orders"), nowNs::get, Workers.daemons("test"), task -> {
-                    if (noThreads.get()) {
-                        throw new OutOfMemoryError("no thread");
-                    }
-                    Workers.SHARED.execute(task);
-                }));
+                new StreamBean.Setup(
+                        Set.of("orders"),
+                        clock.runtime(task -> {
+                            if (noThreads.get()) {
+                                throw new OutOfMemoryError("no thread");
+                            }
+                            Workers.SHARED.execute(task);
+                        }),
+                        Workers.daemons("test")));
+        return start(bean);
+    }
+
+    private Running start(StreamBean bean) {
         Running running =
                 new Running(bean, bean.start(new StreamOwner(state, null, ending::get, Runnable::run, givenUp::add)));
         started.add(running);
@@ -443,12 +549,35 @@ class StreamRunnerTest {
         }
 
         void advance(Duration time) {
-            nowNs.addAndGet(time.toNanos());
+            clock.advance(time);
             bean.poll();
         }
 
         void drop(Connection connection) {
             awaitEnd(() -> connection.open.completeExceptionally(new IOException("reset")));
+        }
+
+        void failEvent(Connection connection) {
+            awaitEnd(() -> assertThatThrownBy(() -> connection.reading.handle("poison", StreamRunnerTest::fail))
+                    .isInstanceOf(ArithmeticException.class));
+        }
+
+        void closeAfter(Duration time, Connection connection) {
+            connection.reading.keepAlive();
+            advance(time);
+            awaitEnd(() -> connection.open.complete(true));
+        }
+
+        void expectPause(Duration pause) {
+            advance(pause.minusMillis(1));
+            assertThat(status().readings()).isZero();
+            advance(Duration.ofMillis(1));
+            assertThat(status().readings()).isOne();
+        }
+
+        Running inNextTerm() {
+            stop();
+            return start(bean);
         }
 
         /** Waits until the back-off has begun. */
