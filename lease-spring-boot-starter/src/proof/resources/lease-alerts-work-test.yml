@@ -1,4 +1,4 @@
-# Jobs and streams. Each case lists all alerts that fire, so it also shows that the others don't.
+# Jobs, streams and listeners. Each case lists all alerts that fire, so it also shows that the others don't.
 rule_files:
   - ../../main/resources/io/leasehold/prometheus/lease-alerts.yml
 evaluation_interval: 1m
@@ -96,6 +96,27 @@ tests:
           - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
       - { expr: *firing, eval_time: 32m }
 
+  - name: An event fails every five minutes. The lease moves in minute 15, and the event is handled in minute 30
+    interval: 1m
+    input_series:
+      - { series: 'lease_stream_failures_total{name="orders",stream="feed",instance="a"}', values: '10x4 11x4 12x30' }
+      - { series: 'lease_stream_failing{name="orders",stream="feed",instance="a"}', values: '1x14 0x25' }
+      - { series: 'lease_stream_silence_seconds{name="orders",stream="feed",instance="a"}', values: '0+60x4 0+60x4 0+60x4 NaN+0x25' }
+      - { series: 'lease_stream_failures_total{name="orders",stream="feed",instance="b"}', values: '5x14 6x4 7x4 8x15' }
+      - { series: 'lease_stream_failing{name="orders",stream="feed",instance="b"}', values: '0x14 1x14 0x10' }
+      - { series: 'lease_stream_silence_seconds{name="orders",stream="feed",instance="b"}', values: 'NaN+0x14 0+60x4 0+60x4 0+60x4 1x10' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 14m }
+      - expr: *firing
+        eval_time: 21m
+        exp_samples:
+          - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
+      - expr: *firing
+        eval_time: 29m
+        exp_samples:
+          - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
+      - { expr: *firing, eval_time: 33m }
+
   - name: The source accepts connections and never answers, so each leader gives up after five silence timeouts
     interval: 1m
     input_series:
@@ -137,6 +158,19 @@ tests:
         exp_samples:
           - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
       - { expr: *firing, eval_time: 31m }
+
+  - name: A listener fails soon after each restart, until minute 12
+    interval: 1m
+    input_series:
+      - { series: 'lease_role{name="orders",instance="a"}', values: '1x20' }
+      - { series: 'lease_listeners_stopped{name="orders",instance="a"}', values: '1 1 0 1 1 0 1 1 0 1 1 1 0x8' }
+      - { series: 'lease_listeners_start_failures_total{name="orders",instance="a"}', values: '0+4x12 48x7' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="LeaseListenersStopped",name="orders",instance="a"}', value: 1 }
+      - { expr: *firing, eval_time: 16m }
 
   - name: A position is given up on a in minute 70, and on b before its first scrape. Later, some scrapes of b fail
     interval: 1m

@@ -37,7 +37,7 @@ public interface LeaderStream {
      * different partitions run concurrently.
      *
      * @param reading valid for this call only
-     * @throws Exception if the source fails; after {@code lease.start-attempts} failures in a row, another instance takes over
+     * @throws Exception if the source fails; after {@code lease.start-attempts} failures in a row, another instance may take over
      */
     void read(Reading reading) throws Exception;
 

@@ -82,7 +82,7 @@ public class ListenerContainer {
 
     /**
      * Why the container no longer consumes, although the application didn't stop it. The leader polls this method. After a
-     * failure it stops the container if that still runs, and starts it again. After repeated failures it steps down.
+     * failure it stops the container if that still runs, and starts it again. After repeated failures it offers the lease to other instances.
      *
      * @return the cause, without message contents; null if the container works, recovers by itself, was stopped on purpose, or
      *     was started again since the failure

@@ -65,8 +65,13 @@ groups:
           look_at: If fenced, why another instance took over while this one still worked. If unknown, the state's store.
           action: Nothing if it happened once, because the next leader repeats the work. Otherwise repair what you found.
 
+      # A container that fails after each restart runs at some scrapes. The second case covers those.
       - alert: LeaseListenersStopped
-        expr: lease_listeners_stopped > 0 and lease_role == 1
+        expr: |
+          lease_listeners_stopped > 0 and lease_role == 1
+            or
+          max_over_time(lease_listeners_stopped[3m]) > 0 and min_over_time(lease_role[3m]) == 1
+            and increase(lease_listeners_start_failures_total[3m]) > 0
         for: 5m
         labels:
           severity: critical
@@ -85,7 +90,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.name }} had {{ $value }} new leaders within half an hour.'
-          look_at: The reasons in lease_transitions_total, and restarts of the instances.
+          look_at: The reasons in lease_transitions_total, and restarts of the instances. listener_failed includes streams.
           action: Repair what the most frequent reason names. After several deployments in a row, do nothing.
 
       - alert: LeaseStopNotConfirmed
@@ -155,10 +160,11 @@ groups:
           look_at: The leader's live page and log. They show whether the run failed, was missed or is still running.
           action: Fix what fails or hangs, and make up for the run if it matters. The alert ends after the next completed run.
 
-      # A broken connection of a healthy stream is a failure too, so failures alone say little. The three cases are:
+      # A broken connection of a healthy stream is a failure too, so failures alone say little. The four cases are:
       # 1. Each reading fails more than once a minute, and no event commits.
       # 2. The source doesn't answer, so each failure takes a silence timeout.
       # 3. An event hangs.
+      # 4. An event keeps failing, and the pauses between its attempts have grown to minutes.
       # The sums are over all instances, because a failing stream moves from one to the next.
       - alert: LeaseStreamFails
         expr: |
@@ -173,6 +179,10 @@ groups:
           sum by (namespace, name, stream) (increase(lease_stream_handled_total[5m])) > 0
             or
           max by (namespace, name, stream) (lease_stream_failing == 1 and lease_stream_silence_seconds > 60)
+            or
+          sum by (namespace, name, stream) (avg_over_time(lease_stream_failing[5m])) > 0.5
+            and sum by (namespace, name, stream) (increase(lease_stream_failures_total[15m])) > 0
+            and max by (namespace, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 2 * 60
         for: 15m
         labels:
           severity: critical

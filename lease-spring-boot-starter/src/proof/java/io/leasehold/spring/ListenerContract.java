@@ -374,6 +374,7 @@ abstract class ListenerContract {
                         }
                     },
                     "lease.start-attempts=3");
+            Replica.restingAfterAnOffer(leader.context());
             makeFragile.accept(leader.container());
         }
         await().until(leader.lease()::isHeld);
@@ -389,6 +390,7 @@ abstract class ListenerContract {
         handleOneMore(standby);
 
         broken.set(false);
+        leader.lease().rest(Duration.ZERO);
         standby.close();
         handleOneMore(leader);
     }
@@ -475,6 +477,7 @@ abstract class ListenerContract {
         ListeningReplica sound;
         try (LeaderLease other = holdElsewhere()) {
             broken = start(ListenerContract::finish, "lease.start-attempts=2");
+            Replica.restingAfterAnOffer(broken.context());
             fault.accept(broken.container(), true);
         }
         await().until(() -> broken.listeners().startFailures() >= 1);

@@ -97,6 +97,7 @@ class PubSubTest {
     void anEndedSubscriptionIsRestartedAndThenLeftToTheStandby(PubSubSetUp setUp) {
         try (MessagingInstance leader = setUp.start(server, store, "lease.start-attempts=3", "lease.retry-delay=10ms");
                 MessagingInstance standby = setUp.start(server, store)) {
+            Replica.restingAfterAnOffer(leader.replica().context());
             standby.work().proceed();
             await().until(() -> server.openStreams() == 1);
 

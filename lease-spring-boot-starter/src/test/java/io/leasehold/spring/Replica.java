@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.SurrenderReason;
 import io.leasehold.spring.internal.container.ContainerRegistry;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.annotation.Configurations;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DeferredImportSelector;
@@ -36,6 +38,15 @@ public record Replica(ConfigurableApplicationContext context, LeaderLease lease,
     /** For a test that waits for the drain timeout. */
     public static void shortDrain(ConfigurableApplicationContext context) {
         TestPropertyValues.of("lease.drain-timeout=300ms").applyTo(context);
+    }
+
+    /** Keeps an instance from taking back a lease that it has offered, however slow the standby is. */
+    public static void restingAfterAnOffer(ConfigurableApplicationContext context) {
+        context.addApplicationListener(ApplicationListener.forPayload(event -> {
+            if (event instanceof LeadershipLost lost && lost.reason() == SurrenderReason.LISTENER_FAILED) {
+                context.getBean(LeaderLease.class).rest(Duration.ofDays(1));
+            }
+        }));
     }
 
     /** Lets the context's start wait for the first election, however slow the machine is. */

@@ -177,6 +177,7 @@ class ContainerSupervisorTest {
         ListenerSource source = () -> Stream.of(reporting);
         try (Replica replica = Replica.start(MemoryStores.lease(), context -> {
             TestPropertyValues.of("lease.start-attempts=2").applyTo(context);
+            Replica.restingAfterAnOffer(context);
             context.registerBean(ListenerSource.class, () -> source);
         })) {
             awaitLoss(replica);

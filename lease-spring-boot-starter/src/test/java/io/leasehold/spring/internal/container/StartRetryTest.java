@@ -55,7 +55,7 @@ class StartRetryTest {
     @Test
     void afterTheLastAttemptNothingRunsAndAnotherReplicaCanTry() {
         LeaderLease other = new LeaderLease(LeaderLifecycleTest.SETTINGS, store, null);
-        try (Replica replica = Replica.start(store, sound, broken)) {
+        try (Replica replica = Replica.start(store, Replica::restingAfterAnOffer, sound, broken)) {
             await().until(() -> !replica.events().published().isEmpty());
             other.start();
             await().until(other::isHeld);

@@ -14,6 +14,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.Replica;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -310,6 +311,7 @@ class LeaderStreamTest {
                     broken.get();
                     throw new IllegalStateException("refused");
                 })
+                .withInitializer(Replica::restingAfterAnOffer)
                 .run(failing -> {
                     await().until(failing.getBean(LeaderLease.class)::isHeld);
                     application(healthy).run(standby -> {
