@@ -97,7 +97,7 @@ public final class LeaderLifecycle
      * Whether this instance leads although a listener container or a stream has used up its attempts. That work is still retried,
      * and the other work goes on.
      *
-     * @return false if any other container or stream has a problem, too
+     * @return true while such work doesn't run, and all other containers and streams do
      */
     public boolean isDegraded() {
         return managed.group().isDegraded();

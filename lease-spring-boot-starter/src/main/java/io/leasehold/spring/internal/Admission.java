@@ -188,6 +188,11 @@ public final class Admission {
         }
     }
 
+    public boolean hasQueuedCalls() {
+        TermWork current = openWork();
+        return current != null && current.queued() > 0;
+    }
+
     /** Runs the action as soon as no job or other call is running outside a message. See {@link IdleMoments#runAtNext}. */
     public void whenNoCallRuns(Runnable action) {
         outermostCalls.runAtNext(action);

@@ -25,7 +25,7 @@ public final class FailureStreak {
         }
     }
 
-    /** Longer than other instances keep the lease while the same work fails there. */
+    /** A streak has to outlast the terms of other instances in which the same work fails. */
     private static final int REMEMBERED_TTLS = 120;
 
     private final LeaseSettings settings;
@@ -78,10 +78,12 @@ public final class FailureStreak {
         return failure;
     }
 
-    /** Counts an attempt that hasn't returned. No further one can follow it, so it exhausts the streak. */
-    public synchronized String hangs(String subject, String cause) {
+    /** Like {@link #failed}, for an attempt that is still running. It has taken the time of all attempts. */
+    public synchronized String takesTooLong(String subject, String cause) {
         failures = Math.max(failures, attempts - 1);
-        return failed(subject, Kind.CONNECTION, cause);
+        String description = failed(subject, Kind.CONNECTION, cause);
+        waiting = false;
+        return description;
     }
 
     /**

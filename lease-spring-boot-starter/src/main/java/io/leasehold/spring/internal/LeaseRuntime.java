@@ -2,6 +2,7 @@ package io.leasehold.spring.internal;
 
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.telemetry.Failures;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -9,7 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,7 +79,7 @@ public record LeaseRuntime(LeaseClock clock, Executor workers, Timer timer) {
             workers.execute(task);
             return true;
         } catch (RuntimeException | Error e) {
-            LOG.warn("No thread is left for the leases' work; retrying. {}", e.toString());
+            Failures.log(LOG, "No thread is left for the leases' work; retrying", e);
             return false;
         }
     }
@@ -90,27 +91,7 @@ public record LeaseRuntime(LeaseClock clock, Executor workers, Timer timer) {
 
     /** Runs a task on a worker, now and then at each interval. Skips a run while the previous one lasts. */
     public void repeat(Runnable task, Duration interval, Future<?> until) {
-        repeat(task, interval, until, new AtomicBoolean());
-    }
-
-    private void repeat(Runnable task, Duration interval, Future<?> until, AtomicBoolean running) {
-        if (until.isDone()) {
-            return;
-        }
-        Future<?> unused = timer.schedule(() -> repeat(task, interval, until, running), interval.toNanos());
-        if (running.compareAndSet(false, true) && !tryRun(() -> runOnce(task, running))) {
-            running.set(false);
-        }
-    }
-
-    private static void runOnce(Runnable task, AtomicBoolean running) {
-        try {
-            task.run();
-        } catch (RuntimeException e) {
-            LOG.warn("A periodic check of the leases' work has failed; retrying", e);
-        } finally {
-            running.set(false);
-        }
+        new Repetition(this, task, interval, until).run();
     }
 
     /** Waits for the first of two signals, or for the timeout. An interrupt doesn't end the wait, and its flag stays set. */
@@ -126,5 +107,49 @@ public record LeaseRuntime(LeaseClock clock, Executor workers, Timer timer) {
         Thread thread = new Thread(until::join, "lease-keep-alive");
         thread.setDaemon(false);
         thread.start();
+    }
+
+    private static final class Repetition implements Runnable {
+        private final LeaseRuntime runtime;
+        private final Runnable task;
+        private final Future<?> until;
+        private final BooleanSupplier scheduleNext;
+        private final Runnable runOnce = this::runOnce;
+        private volatile boolean running;
+
+        Repetition(LeaseRuntime runtime, Runnable task, Duration interval, Future<?> until) {
+            this.runtime = runtime;
+            this.task = task;
+            this.until = until;
+            this.scheduleNext = () -> {
+                Future<?> unused = runtime.timer.schedule(this, interval.toNanos());
+                return false;
+            };
+        }
+
+        @Override
+        public synchronized void run() {
+            if (until.isDone()) {
+                return;
+            }
+            // Retried, because a moment without memory would otherwise end the repetition for good.
+            Workers.repeat(scheduleNext);
+            if (!running) {
+                running = true;
+                if (!runtime.tryRun(runOnce)) {
+                    running = false;
+                }
+            }
+        }
+
+        private void runOnce() {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                LOG.warn("A periodic check of the leases' work has failed; retrying", e);
+            } finally {
+                running = false;
+            }
+        }
     }
 }

@@ -29,7 +29,7 @@ import org.springframework.data.redis.stream.Subscription;
  * with automatic acknowledgement loses it, and so does one without a consumer in this process, whose read offset is past it.
  *
  * <p>By default, every error cancels a subscription: see {@code cancelOnError} of the read request. The leader then restarts
- * the container, and steps down after repeated failures.
+ * the container, and offers the lease after repeated failures.
  *
  * @param <K> the type of the stream's key
  * @param <V> the type of its records

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
@@ -44,7 +45,6 @@ public final class ContainerGroup {
     /** The term for which containers are started. Null once their stop has begun. */
     private volatile @Nullable Lease term;
 
-    /** Supervises the latest term. */
     private volatile @Nullable TermSupervisor supervisor;
 
     /** @param startAttempts consecutive failures of a container after which the leader offers the lease */
@@ -97,8 +97,9 @@ public final class ContainerGroup {
     /** See {@link io.leasehold.spring.LeaderLifecycle#isDegraded()}. */
     public boolean isDegraded() {
         return term != null
-                && streaks().anyMatch(FailureStreak::isExhausted)
-                && containers.values().stream().noneMatch(ManagedContainer::hasNewProblem);
+                && containers.values().stream().anyMatch(ManagedContainer::keepsFailing)
+                && containers.values().stream()
+                        .allMatch(container -> container.keepsFailing() || container.isHealthy());
     }
 
     Stream<FailureStreak> streaks() {
@@ -123,15 +124,13 @@ public final class ContainerGroup {
         return known != null && (found == null || known.isSameAs(found) || !known.isQuiet());
     }
 
-    /** Replaces no container while the group starts, because that start knows only the old one. A later poll replaces it. */
     synchronized void add(ContainerAdapter container) {
-        if (progress.stage() != Stage.STARTING || !containers.containsKey(container.name())) {
-            container.gate().join(this);
-            ManagedContainer added = new ManagedContainer(
-                    container, runtime.workers(), new FailureStreak(lease.settings(), startAttempts, runtime.clock()));
-            added.stream().forEach(stream -> stream.onGiveUp(this::offerIfDue));
-            containers.put(container.name(), added);
-        }
+        container.gate().join(this);
+        ManagedContainer added = new ManagedContainer(
+                container, runtime.workers(), new FailureStreak(lease.settings(), startAttempts, runtime.clock()));
+        added.stream().forEach(stream -> stream.onGiveUp(this::offerIfDue));
+        containers.put(container.name(), added);
+        withSupervisor(current -> current.add(added));
     }
 
     Collection<ManagedContainer> containers() {
@@ -165,7 +164,7 @@ public final class ContainerGroup {
     private void reconcileNow() {
         try {
             holdBack();
-            withSupervisor(current -> current.poll(containers.values()));
+            withSupervisor(TermSupervisor::poll);
         } catch (RuntimeException e) {
             LOG.warn("Lease {}: can't hold back or check a listener container; retrying", name(), e);
         } finally {
@@ -200,17 +199,24 @@ public final class ContainerGroup {
 
     /** Starts all containers, and retries those that fail. Waits until all have started, or until the term begins to end. */
     void startAll(Lease begun, ListenerStopPolicy onStop) {
-        TermSupervisor next = new TermSupervisor(this, begun, onStop, runtime, supervisor);
-        supervisor = next;
-        if (next.startAll(List.copyOf(containers.values()))) {
+        beginStarts(begun, onStop).join();
+        if (!begun.isSurrendering()) {
             progress.enter(Stage.STARTED);
         }
+    }
+
+    private synchronized CompletableFuture<?> beginStarts(Lease begun, ListenerStopPolicy onStop) {
+        TermSupervisor next = new TermSupervisor(this, begun, onStop, runtime);
+        CompletableFuture<?> started = next.startAll(containers.values());
+        supervisor = next;
+        return started;
     }
 
     /** Stops all containers, without waiting. */
     synchronized void beginStop() {
         term = null;
         withSupervisor(TermSupervisor::cancel);
+        supervisor = null;
         progress.enter(Stage.STOPPING);
         containers.values().forEach(ManagedContainer::stop);
     }

@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ContainerSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerSupervisor.class);
+    private static final int TTLS_UNTIL_HANGING = 10;
 
     /**
      * What the supervisors of a term share.
@@ -29,7 +30,9 @@ final class ContainerSupervisor {
     private enum State {
         BACKING_OFF,
         STARTING,
-        /** The start hasn't returned within a ttl. */
+        /** The start hasn't returned within a ttl. It may be waiting for a connect timeout. */
+        SLOW,
+        /** The start probably never returns. */
         HANGING,
         RUNNING,
         /** Seen stopped once. The next poll shows whether it was a lasting stop, a restart, or a failure that is reported late. */
@@ -46,6 +49,7 @@ final class ContainerSupervisor {
 
     private volatile State state = State.STOPPED;
     private volatile Future<?> alarm = CompletableFuture.completedFuture(null);
+    private volatile boolean retired;
     private long sinceNs;
     private CompletableFuture<Void> start = CompletableFuture.completedFuture(null);
     private @Nullable String loggedCause;
@@ -57,17 +61,38 @@ final class ContainerSupervisor {
         this.ttlNs = setup.lease.settings().ttl().toNanos();
     }
 
-    /** Doesn't block. The result completes when a start has succeeded. */
+    /** Doesn't block. The result completes when a start has succeeded, or the container is replaced. */
     synchronized CompletableFuture<Void> start() {
-        streak.resume();
         enter(State.BACKING_OFF);
         proceed();
         return started;
     }
 
     /** To be called at the end of the term, so that the timer doesn't keep this object. */
-    void cancel() {
+    void cancelAlarm() {
         alarm.cancel(false);
+    }
+
+    /** Ends the supervision of a container that was replaced. Returns whether it was being retried. Doesn't block. */
+    boolean retire() {
+        retired = true;
+        cancelAlarm();
+        started.complete(null);
+        boolean retried = state == State.BACKING_OFF || awaitsStart();
+        if (retried) {
+            // A start may have begun just now.
+            container.stop();
+        }
+        return retried;
+    }
+
+    private boolean isWanted() {
+        return !retired && !setup.term.isSurrendering();
+    }
+
+    /** Whether a start is in progress, and can be expected to return. */
+    boolean isStarting() {
+        return state == State.STARTING || state == State.SLOW;
     }
 
     boolean hangs() {
@@ -76,20 +101,20 @@ final class ContainerSupervisor {
 
     /** Checks a container that should be running, which may block. Also makes up for a lost signal. */
     synchronized void poll() {
-        boolean wasStarted = state != State.BACKING_OFF && !isStarting();
+        boolean wasStarted = state != State.BACKING_OFF && !awaitsStart();
         proceed();
-        if (wasStarted && !setup.term.isSurrendering()) {
+        if (wasStarted && isWanted()) {
             check();
         }
     }
 
-    private boolean isStarting() {
-        return state == State.STARTING || state == State.HANGING;
+    private boolean awaitsStart() {
+        return isStarting() || hangs();
     }
 
     /** Takes the step that is due after a pause, a start or a timeout. */
     private synchronized void proceed() {
-        if (setup.term.isSurrendering()) {
+        if (!isWanted()) {
             return;
         }
         if (state == State.BACKING_OFF) {
@@ -99,12 +124,17 @@ final class ContainerSupervisor {
             } else {
                 attempt();
             }
-        } else if (isStarting() && start.isDone()) {
+        } else if (awaitsStart() && start.isDone()) {
             returned();
-        } else if (state == State.STARTING && hasLastedATtl()) {
-            enter(State.HANGING);
+        } else if (state == State.STARTING && hasLasted(1)) {
+            state = State.SLOW;
+            proceedAfter(sinceNs + TTLS_UNTIL_HANGING * ttlNs - setup.runtime.nowNs());
             String cause = "it did not start within a ttl";
-            report(streak.hangs(subject(), cause), cause, null);
+            report(streak.takesTooLong(subject(), cause), cause, null);
+        } else if (state == State.SLOW && hasLasted(TTLS_UNTIL_HANGING)) {
+            enter(State.HANGING);
+            String cause = "it did not start within " + TTLS_UNTIL_HANGING + " ttls";
+            report(streak.failed(subject(), Kind.CONNECTION, cause), cause, null);
         }
     }
 
@@ -112,13 +142,13 @@ final class ContainerSupervisor {
         streak.attemptBegins();
         enter(State.STARTING);
         proceedAfter(ttlNs);
-        start = container.start(() -> !setup.term.isSurrendering());
+        start = container.start(this::isWanted);
         // On a worker, because the thread that completes the start may hold the container's lock.
         CompletableFuture<Void> unused = start.whenComplete((done, failure) -> setup.runtime.tryRun(this::proceed));
     }
 
     private void returned() {
-        cancel();
+        cancelAlarm();
         Throwable thrown = start.handle((done, failure) -> failure).join();
         if (thrown == null) {
             runs();
@@ -145,7 +175,7 @@ final class ContainerSupervisor {
             stopped();
         } else if (state != State.RUNNING) {
             enter(State.RUNNING);
-        } else if (hasLastedATtl()) {
+        } else if (hasLasted(1)) {
             streak.reset();
             loggedCause = null;
         }
@@ -200,12 +230,12 @@ final class ContainerSupervisor {
     }
 
     private void proceedAfter(long delayNs) {
-        cancel();
+        cancelAlarm();
         alarm = setup.runtime.runAfter(delayNs, this::proceed);
     }
 
-    private boolean hasLastedATtl() {
-        return setup.runtime.nowNs() - sinceNs >= ttlNs;
+    private boolean hasLasted(int ttls) {
+        return setup.runtime.nowNs() - sinceNs >= ttls * ttlNs;
     }
 
     private void enter(State next) {

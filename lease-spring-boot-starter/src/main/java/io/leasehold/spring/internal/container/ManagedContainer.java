@@ -72,13 +72,16 @@ final class ManagedContainer {
         return Stream.concat(Stream.of(streak), stream().map(StreamLifecycle::streak));
     }
 
-    /** Whether it fails or has stopped, other than with an exhausted streak. */
-    boolean hasNewProblem() {
-        if (stream().anyMatch(StreamLifecycle::hasHangingEvent)) {
-            return true;
-        }
-        return streaks().noneMatch(FailureStreak::isExhausted)
-                && (!isRunning() || streaks().anyMatch(each -> each.failure() != null));
+    /** Whether it has used up its attempts, and doesn't work now. */
+    boolean keepsFailing() {
+        return (streak.isExhausted() && !isRunning())
+                || streaks().anyMatch(each -> each.isExhausted() && each.failure() != null);
+    }
+
+    boolean isHealthy() {
+        return isRunning()
+                && streak.failure() == null
+                && stream().allMatch(stream -> stream.status().failure() == null);
     }
 
     int inFlight() {

@@ -73,10 +73,6 @@ final class StreamBean {
                         lease.settings(), lease.attempts(), setup.runtime().clock())));
     }
 
-    boolean hasHangingEvent() {
-        return runners.stream().anyMatch(StreamRunner::hasHangingEvent);
-    }
-
     long nowNs() {
         return setup.runtime().nowNs();
     }

@@ -37,10 +37,6 @@ public final class StreamLifecycle implements SmartLifecycle {
         return bean.failuresOf(null).streak;
     }
 
-    public boolean hasHangingEvent() {
-        return bean.hasHangingEvent();
-    }
-
     /** See {@link StreamOwner#giveUp()}. */
     public void onGiveUp(Runnable action) {
         onGiveUp = action;

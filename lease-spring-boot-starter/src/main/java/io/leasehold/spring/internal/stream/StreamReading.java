@@ -4,8 +4,6 @@ import io.leasehold.internal.InFlight;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.internal.ThreadTransaction;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,11 +48,12 @@ final class StreamReading implements LeaderStream.Reading {
     /** Counts the call of {@code read}, and the closing of its connections. */
     private final InFlight open = new InFlight();
 
-    private final Deque<AutoCloseable> connections = new ArrayDeque<>();
+    private final Connections connections;
     private final long begunNs;
     private volatile long activeNs;
     private volatile boolean answered;
     private volatile boolean moved;
+    private volatile boolean workBegun;
     private volatile @Nullable Ending ending;
 
     /** @param onEnd called once, and must not block */
@@ -64,6 +63,7 @@ final class StreamReading implements LeaderStream.Reading {
         this.description = description;
         this.key = bean.key;
         this.onEnd = onEnd;
+        this.connections = new Connections(description, bean.setup.runtime(), open);
 
         this.begunNs = bean.nowNs();
         this.activeNs = begunNs;
@@ -109,14 +109,10 @@ final class StreamReading implements LeaderStream.Reading {
 
     @Override
     public <C extends AutoCloseable> C closeOnStop(C connection) {
-        synchronized (this) {
-            if (ending == null) {
-                connections.push(connection);
-                return connection;
-            }
+        if (!connections.add(connection)) {
+            throw ended();
         }
-        close(connection);
-        throw ended();
+        return connection;
     }
 
     @Override
@@ -134,13 +130,21 @@ final class StreamReading implements LeaderStream.Reading {
     void commit(String position, Runnable work) {
         Objects.requireNonNull(position, "The event has no position");
         requireOpen();
-        owner.admit().accept(() -> bean.transactions.execute(work, owner.state(), key, position));
+        boolean moves = !position().equals(Optional.of(position));
+        Runnable marked = () -> {
+            workBegun = true;
+            work.run();
+        };
+        owner.admit().accept(() -> bean.transactions.execute(marked, owner.state(), key, position));
         // A write that follows the transaction throws no exception.
         if (!position().equals(Optional.of(position))) {
             throw new IllegalStateException("The position of the event wasn't committed");
         }
         bean.handled.increment();
-        moved = true;
+        workBegun = false;
+        if (moves) {
+            moved = true;
+        }
         markActive();
     }
 
@@ -230,32 +234,8 @@ final class StreamReading implements LeaderStream.Reading {
     synchronized void end(End end, @Nullable Throwable cause) {
         if (ending == null) {
             ending = new Ending(end, cause);
-            // Each on its own thread: closing a reader can block until the socket below it is closed.
-            connections.forEach(this::closeOnWorker);
-            connections.clear();
+            connections.closeAll();
             onEnd.run();
-        }
-    }
-
-    private void closeOnWorker(AutoCloseable connection) {
-        open.begin();
-        Runnable closing = () -> {
-            try {
-                close(connection);
-            } finally {
-                open.end();
-            }
-        };
-        if (!bean.setup.runtime().tryRun(closing)) {
-            closing.run();
-        }
-    }
-
-    private void close(AutoCloseable connection) {
-        try {
-            connection.close();
-        } catch (Exception e) {
-            LOG.debug("{}: a connection can't be closed", description, e);
         }
     }
 
@@ -288,7 +268,12 @@ final class StreamReading implements LeaderStream.Reading {
         return answered;
     }
 
-    /** Whether an event has committed. */
+    /** Whether the work of an event has begun, and hasn't committed. False if its transaction couldn't begin. */
+    boolean hasBegunWork() {
+        return workBegun;
+    }
+
+    /** Whether an event has moved the position. A source may repeat a greeting on each connection, which is no progress. */
     boolean hasMoved() {
         return moved;
     }

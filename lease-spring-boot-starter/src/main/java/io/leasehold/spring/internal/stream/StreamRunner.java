@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Keeps one stream connected for one term or partition. It reconnects with the pauses of its {@link FailureStreak}. Thread-safe.
  *
  * <p>A reading has failed if it throws, if an event fails, or if it ends before the source has sent anything. Earlier failures
- * are forgotten once an event commits, or once a source that answers has stayed connected for a ttl.
+ * are forgotten once an event moves the position, or once a source that answers has stayed connected for a ttl.
  */
 final class StreamRunner {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
@@ -172,7 +172,10 @@ final class StreamRunner {
             return null;
         }
         bean.failures.increment();
-        boolean ofEvent = cause != null && ending.end() == End.EVENT_FAILED && !EventBatch.isOfLease(cause);
+        boolean ofEvent = cause != null
+                && ending.end() == End.EVENT_FAILED
+                && ended.hasBegunWork()
+                && !EventBatch.isOfLease(cause);
         String failure = streak.failed(description, ofEvent ? Kind.EVENT : Kind.CONNECTION, describe(ending));
         LOG.warn("{}; reconnecting in {}", failure, LeaseClock.seconds(streak.pauseLeftNs()), cause);
         return streak.hasFinishedARound() ? failure : null;
@@ -210,14 +213,9 @@ final class StreamRunner {
         return Duration.ofNanos(Math.max(0, bean.nowNs() - lastNs));
     }
 
-    synchronized boolean hasHangingEvent() {
-        return reading != null && reading.isInEvent() && isOverdue(reading);
-    }
-
     /** Not null during the back-off after a failure, and while an event hangs. */
-    @Nullable
-    String failure() {
-        return hasHangingEvent()
+    synchronized @Nullable String failure() {
+        return reading != null && reading.isInEvent() && isOverdue(reading)
                 ? description + ": an event hasn't finished within " + bean.lease.silenceTimeout()
                         + ". A thread dump shows where it waits"
                 : streak.failure();

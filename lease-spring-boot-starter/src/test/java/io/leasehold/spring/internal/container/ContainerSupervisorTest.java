@@ -7,6 +7,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.TestClock;
+import io.leasehold.internal.Workers;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.FakeContainer;
@@ -15,9 +16,12 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.Replica;
+import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.Admission.Caller;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -115,16 +119,86 @@ class ContainerSupervisorTest {
     }
 
     @Test
-    void aRestartThatHangsForATtlEndsTheTerm() {
+    void aSlowStartUsesUpTheAttemptsAndTheOfferWaitsUntilItHasFailed() {
+        CompletableFuture<Runnable> stopped = new CompletableFuture<>();
+        start();
+        container.onStop(stopped::complete).onStart(() -> {
+            throw new IllegalStateException("connect timed out");
+        });
+        breakDown();
+        pollAfter(1000);
+
+        pollAfter(SETTINGS.ttl().toMillis());
+        assertThat(group.isDegraded()).isTrue();
+        assertThat(term.isSurrendering()).isFalse();
+
+        stopped.join().run();
+        assertThat(term.isSurrendering()).isTrue();
+    }
+
+    @Test
+    void aStartThatHangsForTenTtlsEndsTheTerm() {
         start();
         container.onStop(callback -> {});
         breakDown();
         pollAfter(1000);
-        pollAfter(SETTINGS.ttl().toMillis() - 1);
-        assertThat(term.isSurrendering()).isFalse();
 
+        pollAfter(10 * SETTINGS.ttl().toMillis() - 1);
+        assertThat(term.isSurrendering()).isFalse();
         pollAfter(1);
 
+        assertThat(term.isSurrendering()).isTrue();
+    }
+
+    @Test
+    void aContainerThatReplacesAFailedOneIsStartedInItsPlace() {
+        FakeContainer replacement = new FakeContainer("feed");
+        start();
+        breakDown();
+
+        group.add(Internals.adapterOf(new ListenerContainer("feed", replacement)));
+        pollAfter(1000);
+
+        assertThat(replacement.calls()).containsExactly("start");
+        assertThat(container.calls()).containsExactly("start", "stop", "stopped");
+        assertThat(group.status().startFailure()).isNull();
+    }
+
+    @Test
+    void aContainerThatNeverStartsCanBeReplaced() {
+        FakeContainer replacement = new FakeContainer("feed");
+        container.onStart(() -> {
+            throw new IllegalStateException("no such topic");
+        });
+        CompletableFuture<Void> starting = CompletableFuture.runAsync(this::start, Workers.SHARED);
+        await().until(() -> group.status().startFailure() != null);
+
+        group.add(Internals.adapterOf(new ListenerContainer("feed", replacement)));
+
+        await().until(starting::isDone);
+        assertThat(group.status().running()).containsExactly("feed");
+        group.beginStop();
+        assertThat(replacement.isRunning()).isFalse();
+    }
+
+    @Test
+    void theOfferWaitsForACallThatAJobHasQueued() {
+        Admission admission = group.admission();
+        start();
+        assertThat(admission.beginCall(Caller.SCHEDULER)).isTrue();
+        for (int pause : List.of(1000, 2000, 0)) {
+            breakDown();
+            pollAfter(pause);
+        }
+
+        Runnable dequeue = Objects.requireNonNull(admission.queueCall());
+        admission.endCall();
+        assertThat(admission.beginCall(Caller.QUEUE)).isTrue();
+        dequeue.run();
+        group.offerIfDue();
+        assertThat(term.isSurrendering()).isFalse();
+
+        admission.endCall();
         assertThat(term.isSurrendering()).isTrue();
     }
 

@@ -12,6 +12,7 @@ import io.leasehold.internal.Workers;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.FakeStream;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.Replica;
@@ -91,6 +92,8 @@ class FailingWorkTest {
     void theWorkResumesSoonAfterAnOutage(Fault fault) {
         Instance lone = new Instance(fault);
         pass(OUTAGE);
+        LeaderLifecycle lifecycle = lone.replica.context().getBean(LeaderLifecycle.class);
+        assertThat(lifecycle.isDegraded()).isTrue();
 
         lone.broken = false;
         pass(TTL.dividedBy(2));
@@ -98,6 +101,7 @@ class FailingWorkTest {
         assertThat(lone.working).isTrue();
         await().until(() -> lone.health().equals(Status.UP));
         assertThat(lone.lease().requireEpoch()).isEqualTo(2);
+        assertThat(lifecycle.isDegraded()).isFalse();
     }
 
     @ParameterizedTest

@@ -28,6 +28,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -165,6 +166,33 @@ class StreamRunnerTest {
                         throw new StateStoreException("The store is down", new IOException());
                     }))
                     .isInstanceOf(StateStoreException.class));
+            stream.expectPause(Duration.ofSeconds(seconds));
+        }
+    }
+
+    @Test
+    void aTransactionThatCannotBeginGetsThePausesOfAConnection() throws Exception {
+        Running stream = start(blocking, event -> {
+            throw new IllegalStateException("The database is down");
+        });
+
+        for (int seconds : List.of(1, 2, 4, 8, 15, 15)) {
+            Reading reading = connection().reading;
+            stream.awaitEnd(() ->
+                    assertThatThrownBy(() -> reading.handle("1", () -> {})).hasMessage("The database is down"));
+            stream.expectPause(Duration.ofSeconds(seconds));
+        }
+    }
+
+    @Test
+    void aGreetingThatKeepsThePositionDoesNotEndTheBackOff() throws Exception {
+        state.commit("stream.orders", "7");
+        Running stream = start(blocking);
+
+        for (int seconds : List.of(1, 2, 4)) {
+            Connection connection = connection();
+            connection.reading.handle("7", () -> {});
+            stream.failEvent(connection);
             stream.expectPause(Duration.ofSeconds(seconds));
         }
     }
@@ -513,6 +541,10 @@ class StreamRunnerTest {
     }
 
     private Running start(LeaderStream stream) {
+        return start(stream, Runnable::run);
+    }
+
+    private Running start(LeaderStream stream, Consumer<Runnable> admit) {
         LeaseSettings settings =
                 LeaseSettings.builder("feed").ttl(TTL).retryDelay(RETRY).build();
         StreamBean bean = new StreamBean(
@@ -529,12 +561,11 @@ class StreamRunnerTest {
                             Workers.SHARED.execute(task);
                         }),
                         Workers.daemons("test")));
-        return start(bean);
+        return start(bean, admit);
     }
 
-    private Running start(StreamBean bean) {
-        Running running =
-                new Running(bean, bean.start(new StreamOwner(state, null, ending::get, Runnable::run, givenUp::add)));
+    private Running start(StreamBean bean, Consumer<Runnable> admit) {
+        Running running = new Running(bean, bean.start(new StreamOwner(state, null, ending::get, admit, givenUp::add)));
         started.add(running);
         return running;
     }
@@ -577,7 +608,7 @@ class StreamRunnerTest {
 
         Running inNextTerm() {
             stop();
-            return start(bean);
+            return start(bean, Runnable::run);
         }
 
         /** Waits until the back-off has begun. */
