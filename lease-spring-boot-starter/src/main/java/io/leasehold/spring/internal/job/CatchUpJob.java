@@ -1,7 +1,6 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
-import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.LeaseJobs;
@@ -50,17 +49,25 @@ final class CatchUpJob implements LeaseJobs.Entry {
         if (current == null || isCancelled()) {
             return;
         }
-        JobRecord record = null;
-        try {
-            record = history.open(current, schedule.first(clock.instant()));
-            // A new job needs a record too, or the next leader couldn't tell that its first run was missed.
-            history.store(current);
-        } catch (RuntimeException e) {
-            LOG.warn("{}: the job {} can't use its record: {}", current, history.name(), Failures.describe(e));
-        }
+        Instant now = clock.instant();
+        JobRecord record = history.beginTerm(current, schedule.first(now));
         if (record != null) {
-            scheduleFrom(current, record.next());
+            Instant due = record.next();
+            if (due.isBefore(now) && isReplaced(due, now)) {
+                history.missed(current, due, "A later time runs instead");
+            }
+            scheduleFrom(current, due);
         }
+    }
+
+    /** If the later time is too late itself, that one is reported. */
+    private boolean isReplaced(Instant due, Instant now) {
+        Instant latest = schedule.latest(due, now);
+        return latest.isAfter(due) && !isTooLate(latest, now);
+    }
+
+    private boolean isTooLate(Instant time, Instant begin) {
+        return Duration.between(time, begin).compareTo(limit) > 0;
     }
 
     private synchronized void switchTo(@Nullable Lease current) {
@@ -75,7 +82,7 @@ final class CatchUpJob implements LeaseJobs.Entry {
         }
         Instant now = clock.instant();
         Instant latest = due.isAfter(now) ? due : schedule.latest(due, now);
-        boolean isTooLate = Duration.between(latest, now).compareTo(limit) > 0;
+        boolean isTooLate = isTooLate(latest, now);
         if (isTooLate) {
             history.missed(current, latest, "It is later than its catchUp of " + limit);
         }

@@ -1,18 +1,13 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
-import io.leasehold.internal.state.ReservedEntries;
-import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.LeaseJobs;
 import java.time.Clock;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,9 +15,6 @@ import org.slf4j.LoggerFactory;
 /** The record of one job in the current term, and the counts of its runs. Thread-safe. A status never waits for I/O. */
 final class JobHistory implements LeaseJobs.History {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
-
-    /** A record from further ahead would block the job until then. */
-    private static final Duration MAX_CLOCK_LEAD = Duration.ofDays(1);
 
     /** What is kept of a job's runs. */
     enum Mode {
@@ -32,10 +24,11 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     private final String name;
-    private final String key;
+    private final RecordEntry entry;
     private final Schedule schedule;
     private final Mode mode;
     private final Clock clock;
+    private final RunCounts counts;
     private final Object writing = new Object();
     private @Nullable Lease term;
     private @Nullable JobRecord record;
@@ -44,19 +37,16 @@ final class JobHistory implements LeaseJobs.History {
     /** Whether the state lacks the record, because its write has failed. */
     private volatile boolean unwritten;
 
+    private @Nullable Instant reported;
     private boolean warned;
-    private int running;
-    private Instant runningUntil = Instant.MIN;
-    private long successes;
-    private long failures;
-    private long missed;
 
-    JobHistory(String name, Schedule schedule, Mode mode, Clock clock) {
-        this.name = name;
-        this.key = ReservedEntries.PREFIX + "job/" + name;
+    JobHistory(RecordEntry entry, Schedule schedule, Mode mode, Clock clock) {
+        this.name = entry.name();
+        this.entry = entry;
         this.schedule = schedule;
         this.mode = mode;
         this.clock = clock;
+        this.counts = new RunCounts(name, schedule);
     }
 
     String name() {
@@ -68,11 +58,31 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     /**
-     * Reads the record, unless this term has done so. Needs no I/O.
+     * Opens the record at the start of a term. A new one is stored, or the next leader couldn't tell that the first run was missed.
      *
      * @param first the first time if there is no record
+     * @return null if the state can't be read
      */
-    synchronized JobRecord open(Lease current, Instant first) {
+    @Nullable
+    JobRecord beginTerm(Lease current, Instant first) {
+        JobRecord opened = null;
+        try {
+            opened = open(current, first);
+            synchronized (writing) {
+                if (isIdleIn(current)) {
+                    store(current);
+                }
+            }
+        } catch (RuntimeException e) {
+            if (!current.isSurrendering()) {
+                LOG.warn("{}: the job {} can't use its record: {}", current, name, Failures.describe(e));
+            }
+        }
+        return opened;
+    }
+
+    /** Reads the record, unless this term has done so. Needs no I/O. */
+    private synchronized JobRecord open(Lease current, Instant first) {
         if (record == null || !current.equals(term)) {
             JobRecord found = read(current, first);
             // After an outage, this instance may remember a run that its last term could not record.
@@ -85,34 +95,16 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     private JobRecord read(Lease current, Instant first) {
-        Instant now = clock.instant();
-        String text = stored(current);
-        JobRecord found = text == null ? null : JobRecord.parse(text);
-        if (found == null || found.updated().isAfter(now.plus(MAX_CLOCK_LEAD))) {
-            if (text != null) {
-                LOG.warn(
-                        "{}: the record of the job {} is damaged, or more than a day ahead of this clock. The job"
-                                + " counts as new",
-                        current,
-                        name);
-            } else if (mode == Mode.CAUGHT_UP) {
-                LOG.info("{}: the job {} is new, so no run before {} is caught up", current, name, first);
-            }
-            return new JobRecord(schedule.id(), now, first, null, null, false);
+        JobRecord found = isStored() ? entry.read(current, schedule, clock.instant()) : remembered(current);
+        if (found == null && mode == Mode.CAUGHT_UP) {
+            LOG.info("{}: the job {} is new, so no run before {} is caught up", current, name, first);
         }
-        if (found.schedule().equals(schedule.id())) {
-            return found;
-        }
-        Instant next = schedule.afterChange(found, now);
-        LOG.warn(
-                "{}: the job {} has another schedule or time zone than on an earlier leader: '{}' instead of '{}'. It"
-                        + " continues at {}",
-                current,
-                name,
-                schedule.id(),
-                found.schedule(),
-                next);
-        return found.withSchedule(schedule.id(), next, now);
+        return found != null ? found : new JobRecord(schedule.id(), clock.instant(), first, null, null, false);
+    }
+
+    /** The record in memory is complete only if no other instance has led in between. */
+    private @Nullable JobRecord remembered(Lease current) {
+        return term != null && term.epoch() + 1 == current.epoch() ? record : null;
     }
 
     /** Whether an earlier term has completed the time. A job with {@code catchUp} is called only for times that are due. */
@@ -130,8 +122,9 @@ final class JobHistory implements LeaseJobs.History {
     void begin(Instant time) {
         synchronized (writing) {
             synchronized (this) {
-                running++;
-                runningUntil = following(time, clock.instant());
+                Instant now = clock.instant();
+                reported = null;
+                counts.begin(now, following(time, now));
             }
         }
     }
@@ -143,12 +136,12 @@ final class JobHistory implements LeaseJobs.History {
             return null;
         }
         JobRecord completed = completed(time, threw);
-        return state(current).commitWithTransaction(key, completed.format()) ? completed : null;
+        return entry.writeWithTransaction(current, completed) ? completed : null;
     }
 
     /** Whether a record that was added to a transaction has committed. */
     boolean hasCommitted(Lease current, @Nullable JobRecord joined) {
-        return joined != null && joined.format().equals(stored(current));
+        return joined != null && entry.holds(current, joined);
     }
 
     /**
@@ -178,9 +171,7 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     private synchronized void count(boolean failed) {
-        running--;
-        failures += failed ? 1 : 0;
-        successes += failed ? 0 : 1;
+        counts.end(clock.instant(), failed);
     }
 
     /** Returns whether the run has failed. */
@@ -219,16 +210,16 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     /** Writes the record if it differs from the stored one, outside any transaction. */
-    void store(Lease current) {
+    private void store(Lease current) {
         if (!isStored()) {
             return;
         }
         synchronized (writing) {
-            String text = format();
-            if (!text.equals(stored(current))) {
+            JobRecord latest = latest();
+            if (!entry.holds(current, latest)) {
                 // No retry after the term: a run that has outlived it may be incomplete.
                 unwritten = current.isHeld();
-                state(current).commitAlone(Map.of(key, text), Set.of());
+                entry.write(current, latest);
             }
             unwritten = false;
         }
@@ -254,24 +245,25 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     private synchronized boolean isIdleIn(Lease current) {
-        return running == 0 && current.equals(term);
+        return !counts.isRunning() && current.equals(term);
     }
 
-    private synchronized String format() {
-        return Objects.requireNonNull(record).format();
+    private synchronized JobRecord latest() {
+        return Objects.requireNonNull(record);
     }
 
-    private @Nullable String stored(Lease current) {
-        return isStored() ? state(current).acknowledged().get(key) : null;
-    }
-
-    private static TransactionalState state(Lease current) {
-        return (TransactionalState) current.state();
-    }
-
+    /** Reports a time without a completed run. Terms that follow each other before the job's next run report it once. */
     synchronized void missed(Lease current, Instant time, String remedy) {
-        missed++;
-        LOG.warn("{}: the job {} has no completed run for {}, and it isn't caught up. {}", current, name, time, remedy);
+        if (!time.equals(reported)) {
+            reported = time;
+            counts.miss();
+            LOG.warn(
+                    "{}: the job {} has no completed run for {}, and it isn't caught up. {}",
+                    current,
+                    name,
+                    time,
+                    remedy);
+        }
     }
 
     synchronized void warnOnce(String problem) {
@@ -282,22 +274,6 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     synchronized JobStatus status(@Nullable Instant nextRun) {
-        JobRecord known = term != null && !term.isSurrendering() ? record : null;
-        Duration overdue = Duration.ZERO;
-        if (known != null) {
-            overdue = Duration.between(running > 0 && !known.failed() ? runningUntil : known.next(), clock.instant());
-        }
-        return new JobStatus(
-                name,
-                schedule.toString(),
-                known == null ? null : known.last(),
-                known != null && known.failed(),
-                // During a run, the scheduler may not have chosen the next time yet.
-                running > 0 && (nextRun == null || nextRun.isBefore(clock.instant())) ? runningUntil : nextRun,
-                running > 0,
-                overdue.isNegative() ? Duration.ZERO : overdue,
-                successes,
-                failures,
-                missed);
+        return counts.status(term != null && !term.isSurrendering() ? record : null, nextRun, clock.instant());
     }
 }

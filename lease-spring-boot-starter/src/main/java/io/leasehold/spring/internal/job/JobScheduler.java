@@ -98,14 +98,15 @@ final class JobScheduler implements TaskScheduler {
         if (catchUp != null) {
             return lease.jobs()
                     .add(method.name(), name -> {
-                        JobHistory history = new JobHistory(name, schedule, Mode.CAUGHT_UP, clock);
+                        JobHistory history = new JobHistory(new RecordEntry(name), schedule, Mode.CAUGHT_UP, clock);
                         return new CatchUpJob(history, task, schedule, catchUp, delegate, clock);
                     })
                     .future();
         }
         boolean isRecorded = recordsCron && schedule instanceof Schedule.Cron && lease.keepsState();
         RegularJob added = lease.jobs().add(method.name(), name -> {
-            JobHistory history = new JobHistory(name, schedule, isRecorded ? Mode.RECORDED : Mode.IN_MEMORY, clock);
+            JobHistory history =
+                    new JobHistory(new RecordEntry(name), schedule, isRecorded ? Mode.RECORDED : Mode.IN_MEMORY, clock);
             RegularJob job = new RegularJob(history, task, clock);
             scheduler.accept(job);
             return job;

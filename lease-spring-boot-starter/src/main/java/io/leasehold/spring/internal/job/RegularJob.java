@@ -1,7 +1,6 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
-import io.leasehold.NotHolderException;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.internal.LeaseJobs;
 import java.time.Clock;
@@ -91,13 +90,9 @@ final class RegularJob implements LeaseJobs.Entry {
         }
         Instant first =
                 Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(nextRun(), Schedule.NEVER));
-        try {
-            JobRecord record = history.open(term, first);
-            if (record.next().isBefore(first) && record.next().isBefore(clock.instant()) && history.isStored()) {
-                history.missed(term, record.next(), "To run it late, set catchUp in its @LeaderOnly");
-            }
-        } catch (NotHolderException ended) {
-            // The next term reads the record.
+        JobRecord record = history.beginTerm(term, first);
+        if (record != null && record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
+            history.missed(term, record.next(), "To run it late, set catchUp in its @LeaderOnly");
         }
     }
 

@@ -171,6 +171,27 @@ class CatchUpJobTest {
     }
 
     @Test
+    void aFirstRunThatIsKilledIsCaughtUp() {
+        cluster.killInRun(cluster.lead("01 01:00", InTransaction.class), "01 02:00");
+
+        Instance next = cluster.lead("01 02:01", InTransaction.class).runUntil("01 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+        assertThat(next.job().missed()).isZero();
+    }
+
+    @Test
+    void aKilledRunThatALaterTimeReplacesIsReported(CapturedOutput log) {
+        cluster.killInRun(cluster.lead("01 01:00", InTransaction.class), "01 02:00");
+
+        Instance next = cluster.lead("02 02:01", InTransaction.class).runUntil("02 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("02 02:00"));
+        assertThat(log).contains("has no completed run for 2030-06-01T02:00:00Z");
+        assertThat(next.job().missed()).isOne();
+    }
+
+    @Test
     void aRunThatIsTooLateIsReportedAndSkipped(CapturedOutput log) {
         cluster.lead("01 01:00", Nightly.class).stop();
 

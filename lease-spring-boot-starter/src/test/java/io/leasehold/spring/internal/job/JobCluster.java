@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.job;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.LeaseStatus;
 import io.leasehold.TestClock;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderLifecycle;
@@ -28,6 +29,7 @@ import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfigu
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcOperations;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -93,6 +95,10 @@ public final class JobCluster implements AutoCloseable {
         return jdbc.query("select time from runs order by id", (row, number) -> Instant.parse(row.getString(1)));
     }
 
+    public JdbcOperations jdbc() {
+        return jdbc;
+    }
+
     public List<Instant> attempts() {
         return attempts;
     }
@@ -100,6 +106,23 @@ public final class JobCluster implements AutoCloseable {
     /** Saves the next leader the wait for the ttl of one that was replaced. */
     public void expireLease() {
         jdbc.update("update lease set released = 'true', epoch = 2, state = ''");
+    }
+
+    /** Runs the first leader until a time, and replaces it in the middle of a run. It writes nothing more, as after a crash. */
+    public void killInRun(Instance leader, String time) {
+        inEachRun(() -> leader.context().getBean(StateStore.class).open(2, "successor", "jdbc:lease/jobs"));
+        leader.runUntil(time).stop();
+        inEachRun(() -> {});
+        expireLease();
+    }
+
+    /** Ends a connection on the server's side, as a restart of the database does. */
+    public void disconnect(JdbcOperations session) {
+        jdbc.execute("call abort_session(" + session.queryForObject("select session_id()", Integer.class) + ")");
+    }
+
+    public Instance standBy(String time, Class<?>... beans) {
+        return start(new ManualScheduler(at(time)), beans).runUntil(time);
     }
 
     public Instance lead(String time, Class<?>... beans) {
@@ -162,6 +185,15 @@ public final class JobCluster implements AutoCloseable {
             lease().rest(Duration.ofDays(1));
             await().until(() -> !lease().isHeld() && lifecycle().listeners().stage() == Stage.HELD_BACK);
             return this;
+        }
+
+        /** Leads again after a {@link #rest()}. No other instance may hold the lease. */
+        public Instance resume() {
+            // A former leader leaves the lease to the others for a ttl.
+            await().until(() -> lease().status().phase() == LeaseStatus.Phase.STANDBY);
+            context.getBean(TestClock.class).advance(lease().settings().ttl());
+            lease().rest(Duration.ZERO);
+            return awaitLeading();
         }
 
         public Instance runUntil(String time) {

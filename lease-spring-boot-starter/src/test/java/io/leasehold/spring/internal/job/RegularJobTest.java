@@ -61,7 +61,7 @@ class RegularJobTest {
         }
 
         @LeaderOnly
-        @Scheduled(fixedDelayString = "1m")
+        @Scheduled(fixedDelayString = "${delay:1m}")
         public void run() throws Exception {
             work.run();
         }
@@ -167,6 +167,45 @@ class RegularJobTest {
     }
 
     @Test
+    void aFirstRunThatIsKilledIsReported(CapturedOutput log) {
+        cluster.killInRun(cluster.lead("01 01:00", Nightly.class), "01 02:00");
+
+        Instance next = cluster.lead("01 02:01", Nightly.class).runUntil("01 03:00");
+
+        assertThat(log).contains("the job job.run has no completed run for 2030-06-01T02:00:00Z");
+        assertThat(next.job().missed()).isOne();
+        assertThat(next.job().overdue()).isEqualTo(Duration.ofHours(1));
+        assertThat(cluster.attempts()).hasSize(1);
+    }
+
+    @Test
+    void aFirstTimeThatPassesWithoutALeaderIsReported() {
+        cluster.lead("01 01:00", Nightly.class).stop();
+
+        assertThat(cluster.lead("01 02:01", Nightly.class).job().missed()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease.state.store=none", "lease.job-records=false", "lease.job-records=true"})
+    void aTimeBetweenTwoTermsOfOneInstanceIsReportedOnce(String property) {
+        cluster.set(property);
+        Instance leader = cluster.lead("01 01:00", Nightly.class);
+
+        leader.rest().runUntil("01 02:00:05").resume().rest().resume();
+
+        assertThat(leader.job().missed()).isOne();
+    }
+
+    @Test
+    void withoutARecordATimeInTheTermOfAnotherInstanceIsNotReported() {
+        cluster.set("lease.job-records=false");
+        Instance first = cluster.lead("01 01:00", Nightly.class).rest();
+        cluster.lead("01 01:00", Nightly.class).runUntil("01 03:00").stop();
+
+        assertThat(first.runUntil("01 03:00").resume().job().missed()).isZero();
+    }
+
+    @Test
     void aCallByTheApplicationAlwaysRunsAndIsNotRecorded() throws Exception {
         Instance leader = cluster.lead("01 01:00", Nightly.class).runUntil("01 02:00");
         Map<String, String> stored = leader.stored();
@@ -178,18 +217,19 @@ class RegularJobTest {
     }
 
     @Test
-    void anIntervalJobWritesNothingAndHasAStatus() {
-        Instance leader = cluster.lead("01 01:00", Polling.class).runUntil("01 01:02:30");
+    void aFrequentIntervalJobWritesNothingAndHasAStatus() {
+        cluster.set("delay=20s");
+        Instance leader = cluster.lead("01 01:00", Polling.class).runUntil("01 01:00:50");
 
         assertThat(leader.stored()).isEmpty();
         assertThat(leader.lease().counts().commits().values()).allMatch(count -> count == 0);
         assertThat(leader.job())
                 .isEqualTo(new JobStatus(
                         "job.run",
-                        "fixed delay PT1M",
-                        at("01 01:02"),
+                        "fixed delay PT20S",
+                        at("01 01:00:40"),
                         false,
-                        at("01 01:03"),
+                        at("01 01:01"),
                         false,
                         Duration.ZERO,
                         3,
@@ -205,7 +245,7 @@ class RegularJobTest {
         List<JobStatus> during = new ArrayList<>();
         cluster.inEachRun(() -> {
             during.add(leader.job());
-            leader.scheduler().skipTo(at("01 01:32"));
+            leader.scheduler().skipTo(at("01 02:32"));
             during.add(leader.job());
         });
 

@@ -1,0 +1,75 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.spring.JobStatus;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/** The runs of one job on this instance, and the status that follows from them. Guarded by its {@link JobHistory}. */
+final class RunCounts {
+    /** A fixed delay says nothing about the length of a run, and yet a run that hangs has to show. */
+    private static final Duration LONG_RUN = Duration.ofHours(1);
+
+    private final String name;
+    private final Schedule schedule;
+    private int running;
+    private Instant begun = Instant.MIN;
+    private Instant following = Instant.MIN;
+    private Duration allowance = LONG_RUN;
+    private long successes;
+    private long failures;
+    private long missed;
+
+    RunCounts(String name, Schedule schedule) {
+        this.name = name;
+        this.schedule = schedule;
+    }
+
+    /** @param next the time that would follow the run if it ended now */
+    void begin(Instant now, Instant next) {
+        running++;
+        begun = now;
+        following = next;
+    }
+
+    void end(Instant now, boolean failed) {
+        running--;
+        failures += failed ? 1 : 0;
+        successes += failed ? 0 : 1;
+        Duration twice = Duration.between(begun, now).multipliedBy(2);
+        if (!failed && twice.compareTo(allowance) > 0) {
+            allowance = twice;
+        }
+    }
+
+    void miss() {
+        missed++;
+    }
+
+    boolean isRunning() {
+        return running > 0;
+    }
+
+    /** @param record null unless this instance leads */
+    JobStatus status(@Nullable JobRecord record, @Nullable Instant nextRun, Instant now) {
+        boolean isDelay = schedule instanceof Schedule.Interval interval && !interval.isFixedRate();
+        Duration overdue = Duration.ZERO;
+        if (record != null) {
+            Instant due = isDelay ? following.plus(allowance) : following;
+            overdue = Duration.between(isRunning() && !record.failed() ? due : record.next(), now);
+        }
+        Instant afterRun = isDelay ? schedule.after(now, now) : following;
+        return new JobStatus(
+                name,
+                schedule.toString(),
+                record == null ? null : record.last(),
+                record != null && record.failed(),
+                // During a run, the scheduler may not have chosen the next time yet.
+                isRunning() && (nextRun == null || nextRun.isBefore(now)) ? afterRun : nextRun,
+                isRunning(),
+                overdue.isNegative() ? Duration.ZERO : overdue,
+                successes,
+                failures,
+                missed);
+    }
+}
