@@ -28,6 +28,7 @@ import java.lang.annotation.Target;
  * {@link io.leasehold.state.LeaderState} or pass on the epoch.
  *
  * <p>If the lease has a state, a cron time that has completed is recorded there, and doesn't run again on another instance.
+ * A fixed rate or delay of at least 30 seconds is recorded too, and continues on the next leader.
  *
  * <p>A method whose calls are skipped returns nothing, or an {@link java.util.Optional}, which is then empty. As with every
  * advice of Spring, only calls from outside the bean are skipped. A method that Spring can't intercept is refused at the start.

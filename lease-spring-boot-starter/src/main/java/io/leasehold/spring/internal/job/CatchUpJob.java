@@ -1,9 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
-import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.LeaseJobs;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,7 +14,7 @@ import org.springframework.scheduling.TaskScheduler;
  * A job with {@code catchUp}. Only the leader schedules it: the first run from the record, and each further run when the previous
  * one has returned.  Thread-safe.
  */
-final class CatchUpJob implements LeaseJobs.Entry {
+final class CatchUpJob implements ScheduledJob {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     private final JobHistory history;
@@ -39,7 +37,8 @@ final class CatchUpJob implements LeaseJobs.Entry {
         this.future = new JobFuture(clock);
     }
 
-    JobFuture future() {
+    @Override
+    public JobFuture future() {
         return future;
     }
 
@@ -102,24 +101,14 @@ final class CatchUpJob implements LeaseJobs.Entry {
             return;
         }
         try {
-            task.run(new ScheduledRun(history, time, current, this::isCancelled));
+            task.run(new ScheduledRun(history, time, current::equals, this::isCancelled));
         } finally {
             scheduleFrom(current, schedule.after(time, clock.instant()));
         }
     }
 
     @Override
-    public LeaseJobs.History history() {
+    public JobHistory history() {
         return history;
-    }
-
-    @Override
-    public JobStatus status() {
-        return history.status(future.next());
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return future.isCancelled();
     }
 }

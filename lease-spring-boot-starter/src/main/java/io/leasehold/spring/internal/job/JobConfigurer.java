@@ -24,14 +24,14 @@ public final class JobConfigurer implements SchedulingConfigurer {
     /** @param scheduled the schedules that the method has a task for */
     private record Known(JobMethod method, Set<Object> scheduled) {}
 
-    private final boolean recordsCron;
+    private final boolean records;
     private final Map<String, List<Known>> byTask = new HashMap<>();
     private @Nullable ScheduledTaskRegistrar registrar;
     private boolean hasJobs;
     private boolean installed;
 
-    public JobConfigurer(boolean recordsCron) {
-        this.recordsCron = recordsCron;
+    public JobConfigurer(boolean records) {
+        this.records = records;
     }
 
     /** To be called just before Spring creates the method's tasks. */
@@ -64,7 +64,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private void install() {
         TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
         if (registrar != null && scheduler != null && hasJobs && !installed) {
-            registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, recordsCron));
+            registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, records));
             installed = true;
         }
     }

@@ -8,13 +8,14 @@ import java.util.concurrent.Delayed;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The future that Spring gets for a job whose runs are scheduled one at a time. Thread-safe. */
+/** The future that Spring gets for a job whose task in the scheduler changes. Thread-safe. */
 final class JobFuture extends CompletableFuture<Void> implements ScheduledFuture<Void> {
     private final Clock clock;
     private volatile @Nullable Future<?> pending;
-    private volatile @Nullable Instant next;
+    private volatile Supplier<@Nullable Instant> next = () -> null;
 
     JobFuture(Clock clock) {
         this.clock = clock;
@@ -22,12 +23,22 @@ final class JobFuture extends CompletableFuture<Void> implements ScheduledFuture
 
     /** A cancellation can miss this run, so the run has to check {@link #isCancelled()}. */
     void setNext(@Nullable Instant time, @Nullable Future<?> run) {
-        next = time;
+        next = () -> time;
         pending = run;
     }
 
+    /** Replaces the periodic task. A mocked scheduler returns null for it. */
+    void follow(@Nullable ScheduledFuture<?> timer) {
+        cancelNext();
+        next = () -> timer == null ? null : clock.instant().plusMillis(timer.getDelay(TimeUnit.MILLISECONDS));
+        pending = timer;
+        if (isCancelled()) {
+            cancelNext();
+        }
+    }
+
     void cancelNext() {
-        next = null;
+        next = () -> null;
         Future<?> run = pending;
         if (run != null) {
             run.cancel(false);
@@ -36,7 +47,7 @@ final class JobFuture extends CompletableFuture<Void> implements ScheduledFuture
 
     @Nullable
     Instant next() {
-        return next;
+        return next.get();
     }
 
     @Override
@@ -51,7 +62,7 @@ final class JobFuture extends CompletableFuture<Void> implements ScheduledFuture
 
     @Override
     public long getDelay(TimeUnit unit) {
-        Instant time = next;
+        Instant time = next();
         return time == null ? 0 : unit.convert(Duration.between(clock.instant(), time));
     }
 

@@ -107,11 +107,12 @@ final class JobHistory implements LeaseJobs.History {
         return term != null && term.epoch() + 1 == current.epoch() ? record : null;
     }
 
-    /** Whether an earlier term has completed the time. A job with {@code catchUp} is called only for times that are due. */
+    /** Whether an earlier term has completed the cron time. A job with {@code catchUp} is called only for times that are due. */
     synchronized boolean isDone(Lease current, Instant time) {
         JobRecord unused = open(current, time);
-        boolean done =
-                mode == Mode.RECORDED && Objects.requireNonNull(inherited).hasCompleted(time);
+        boolean done = mode == Mode.RECORDED
+                && schedule instanceof Schedule.Cron
+                && Objects.requireNonNull(inherited).hasCompleted(time);
         if (done) {
             LOG.info("{}: the job {} has already run for {}, and is skipped", current, name, time);
         }

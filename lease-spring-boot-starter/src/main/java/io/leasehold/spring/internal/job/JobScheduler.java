@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.TaskScheduler;
@@ -18,16 +17,20 @@ import org.springframework.scheduling.support.CronTrigger;
 
 /** Creates a job for each schedule of a {@code @LeaderOnly} method, and passes all other tasks on unchanged. Thread-safe. */
 final class JobScheduler implements TaskScheduler {
+    /** A more frequent job would write too often, and an early run of it matters little. */
+    private static final Duration SHORTEST_RECORDED_INTERVAL = Duration.ofSeconds(30);
+
+    private record Parts(Admission lease, JobHistory history, JobTask task, Clock clock) {}
+
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable JobMethod> methods;
-    private final boolean recordsCron;
+    private final boolean records;
 
     /** @param methods finds the {@code @LeaderOnly} method of a task, given a key for its schedule */
-    JobScheduler(
-            TaskScheduler delegate, BiFunction<Runnable, Object, @Nullable JobMethod> methods, boolean recordsCron) {
+    JobScheduler(TaskScheduler delegate, BiFunction<Runnable, Object, @Nullable JobMethod> methods, boolean records) {
         this.delegate = delegate;
         this.methods = methods;
-        this.recordsCron = recordsCron;
+        this.records = records;
     }
 
     @Override
@@ -41,11 +44,11 @@ final class JobScheduler implements TaskScheduler {
         if (method == null) {
             return delegate.schedule(task, trigger);
         }
-        return add(
-                method,
-                task,
-                clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()),
-                job -> job.scheduleCron(delegate, trigger));
+        return add(method, task, clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()), parts -> {
+            CronJob job = new CronJob(parts.history(), parts.task(), parts.clock());
+            job.schedule(delegate, trigger);
+            return job;
+        });
     }
 
     @Override
@@ -73,45 +76,50 @@ final class JobScheduler implements TaskScheduler {
         return interval(task, Instant.MIN, delay, false, run -> delegate.scheduleWithFixedDelay(run, delay));
     }
 
-    /** Passes on the null of a mocked scheduler, which Spring accepts. */
-    @SuppressWarnings("NullAway")
     private ScheduledFuture<?> interval(
             Runnable task,
             Instant start,
             Duration period,
             boolean isFixedRate,
             Function<Runnable, ScheduledFuture<?>> scheduler) {
-        Schedule schedule = new Schedule.Interval(start, period, isFixedRate);
+        Schedule.Interval schedule = new Schedule.Interval(start, period, isFixedRate);
         JobMethod method = methods.apply(task, schedule.id());
-        return method == null
-                ? scheduler.apply(task)
-                : add(method, task, clock -> schedule, job -> job.scheduleInterval(scheduler));
+        if (method == null) {
+            return scheduler.apply(task);
+        }
+        return add(method, task, clock -> schedule, parts -> {
+            IntervalJob job = new IntervalJob(
+                    parts.history(), parts.task(), schedule, delegate, parts.clock(), parts.lease()::isOpen);
+            job.schedule(scheduler);
+            return job;
+        });
     }
 
-    private @Nullable ScheduledFuture<?> add(
-            JobMethod method, Runnable springTask, Function<Clock, Schedule> times, Consumer<RegularJob> scheduler) {
+    private ScheduledFuture<?> add(
+            JobMethod method,
+            Runnable springTask,
+            Function<Clock, Schedule> times,
+            Function<Parts, ScheduledJob> withoutCatchUp) {
         Admission lease = Objects.requireNonNull(method.lease()).get();
         JobTask task = new JobTask(springTask, method);
         Clock clock = clockOf(task);
         Schedule schedule = times.apply(clock);
         Duration catchUp = method.catchUp();
-        if (catchUp != null) {
-            return lease.jobs()
-                    .add(method.name(), name -> {
-                        JobHistory history = new JobHistory(new RecordEntry(name), schedule, Mode.CAUGHT_UP, clock);
-                        return new CatchUpJob(history, task, schedule, catchUp, delegate, clock);
-                    })
-                    .future();
-        }
-        boolean isRecorded = recordsCron && schedule instanceof Schedule.Cron && lease.keepsState();
-        RegularJob added = lease.jobs().add(method.name(), name -> {
-            JobHistory history =
-                    new JobHistory(new RecordEntry(name), schedule, isRecorded ? Mode.RECORDED : Mode.IN_MEMORY, clock);
-            RegularJob job = new RegularJob(history, task, clock);
-            scheduler.accept(job);
-            return job;
-        });
-        return added.future();
+        Mode mode = catchUp == null ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
+        return lease.jobs()
+                .add(method.name(), name -> {
+                    JobHistory history = new JobHistory(new RecordEntry(name), schedule, mode, clock);
+                    return catchUp == null
+                            ? withoutCatchUp.apply(new Parts(lease, history, task, clock))
+                            : new CatchUpJob(history, task, schedule, catchUp, delegate, clock);
+                })
+                .future();
+    }
+
+    private Mode modeOf(Schedule schedule, Admission lease) {
+        boolean isFrequent = schedule instanceof Schedule.Interval interval
+                && interval.period().compareTo(SHORTEST_RECORDED_INTERVAL) < 0;
+        return records && lease.keepsState() && !isFrequent ? Mode.RECORDED : Mode.IN_MEMORY;
     }
 
     /** Spring's router hides the clock of the scheduler that it selects for a task, but a trigger gets to see it. */

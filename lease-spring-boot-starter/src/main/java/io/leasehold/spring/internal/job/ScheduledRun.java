@@ -7,6 +7,7 @@ import io.leasehold.spring.internal.EarlyRollback;
 import io.leasehold.spring.internal.ThreadTransaction;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,7 +25,7 @@ public final class ScheduledRun {
 
     private final JobHistory history;
     private final Instant time;
-    private final @Nullable Lease scheduledIn;
+    private final Predicate<Lease> mayRunIn;
     private final BooleanSupplier cancelled;
     private volatile @Nullable Lease begunIn;
 
@@ -37,13 +38,13 @@ public final class ScheduledRun {
     private volatile boolean succeeded;
 
     /**
-     * @param scheduledIn the only term that may run it; null for any
+     * @param mayRunIn asked before each attempt
      * @param cancelled whether the job was cancelled, as it is when its application context closes
      */
-    ScheduledRun(JobHistory history, Instant time, @Nullable Lease scheduledIn, BooleanSupplier cancelled) {
+    ScheduledRun(JobHistory history, Instant time, Predicate<Lease> mayRunIn, BooleanSupplier cancelled) {
         this.history = history;
         this.time = time;
-        this.scheduledIn = scheduledIn;
+        this.mayRunIn = mayRunIn;
         this.cancelled = cancelled;
     }
 
@@ -64,9 +65,7 @@ public final class ScheduledRun {
 
     /** Whether the call has to be skipped. The retry of a failed attempt isn't, even if that attempt has committed. */
     public boolean isObsolete(Lease term) {
-        return (scheduledIn != null && !scheduledIn.equals(term))
-                || hasSucceeded(term)
-                || (!term.equals(begunIn) && history.isDone(term, time));
+        return !mayRunIn.test(term) || hasSucceeded(term) || (!term.equals(begunIn) && history.isDone(term, time));
     }
 
     /** Whether an earlier attempt has succeeded. It may still have thrown an exception during or after its commit. */

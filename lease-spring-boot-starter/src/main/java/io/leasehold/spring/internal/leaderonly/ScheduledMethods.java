@@ -28,12 +28,12 @@ final class ScheduledMethods {
     private final Map<Class<?>, List<LeaderOnlyMethod>> byType = new ConcurrentHashMap<>();
     private final Map<LeaderOnlyMethod, Duration> catchUps = new ConcurrentHashMap<>();
 
-    ScheduledMethods(ConfigurableListableBeanFactory beans, LeaseResolver leases, boolean recordsCron) {
+    ScheduledMethods(ConfigurableListableBeanFactory beans, LeaseResolver leases, boolean records) {
         this.values = new EmbeddedValueResolver(beans);
         this.leases = leases;
         // A registered singleton comes after the application's configurers, which may set the scheduler.
         if (!beans.containsSingleton(CONFIGURER)) {
-            beans.registerSingleton(CONFIGURER, new JobConfigurer(recordsCron));
+            beans.registerSingleton(CONFIGURER, new JobConfigurer(records));
         }
         this.configurer = (JobConfigurer) Objects.requireNonNull(beans.getSingleton(CONFIGURER));
     }

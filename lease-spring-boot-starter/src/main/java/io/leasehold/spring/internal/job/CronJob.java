@@ -1,0 +1,92 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.Lease;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.Trigger;
+import org.springframework.scheduling.support.SimpleTriggerContext;
+
+/** A cron job without {@code catchUp}. The scheduler calls it on every instance, as it would without the starter. Thread-safe. */
+final class CronJob implements ScheduledJob {
+    private final JobHistory history;
+    private final JobTask task;
+    private final Clock clock;
+
+    /** The times of the calls that haven't returned. */
+    private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
+
+    private final JobFuture future;
+
+    CronJob(JobHistory history, JobTask task, Clock clock) {
+        this.history = history;
+        this.task = task;
+        this.clock = clock;
+        this.future = new JobFuture(clock);
+    }
+
+    void schedule(TaskScheduler scheduler, Trigger trigger) {
+        scheduleOne(scheduler, trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
+    }
+
+    /**
+     * Each time gets a task of its own, because a call can come early, late or not at all. The scheduler asks the task's trigger
+     * again when it would ask Spring's trigger, and that schedules the next task.
+     */
+    private synchronized void scheduleOne(TaskScheduler scheduler, Trigger trigger, @Nullable Instant time) {
+        if (time == null || future.isCancelled()) {
+            future.setNext(null, null);
+            return;
+        }
+        AtomicBoolean followed = new AtomicBoolean();
+        future.setNext(time, scheduler.schedule(task.forScheduler(() -> run(time)), context -> {
+            if (context.lastScheduledExecution() == null) {
+                return time;
+            }
+            if (!followed.getAndSet(true)) {
+                scheduleOne(scheduler, trigger, trigger.nextExecution(context));
+            }
+            return null;
+        }));
+    }
+
+    @Override
+    public JobFuture future() {
+        return future;
+    }
+
+    private void run(Instant time) {
+        if (isCancelled()) {
+            return;
+        }
+        called.add(time);
+        try {
+            task.run(new ScheduledRun(history, time, term -> true, this::isCancelled));
+        } finally {
+            called.remove(time);
+        }
+    }
+
+    @Override
+    public void onTerm(@Nullable Lease term) {
+        if (term == null || isCancelled()) {
+            return;
+        }
+        Instant first =
+                Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(future.next(), Schedule.NEVER));
+        JobRecord record = history.beginTerm(term, first);
+        if (record != null && record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
+            history.missed(term, record.next(), "To run it late, set catchUp in its @LeaderOnly");
+        }
+    }
+
+    @Override
+    public JobHistory history() {
+        return history;
+    }
+}

@@ -1,0 +1,136 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.Lease;
+import io.leasehold.spring.LeaderOnly;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.concurrent.ScheduledFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.scheduling.TaskScheduler;
+
+/**
+ * A fixed rate or delay without {@code catchUp}. The scheduler calls it on every instance. A standby's calls are skipped, so a
+ * new leader restarts its timer at the time when the next run is due. Thread-safe.
+ */
+final class IntervalJob implements ScheduledJob {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+
+    private final JobHistory history;
+    private final JobTask task;
+    private final Schedule.Interval schedule;
+    private final TaskScheduler scheduler;
+    private final Clock clock;
+    private final BooleanSupplier leads;
+    private final JobFuture future;
+
+    /** The number of the timer whose calls may run. */
+    private long timer;
+
+    private boolean called;
+
+    /** Whether this instance was the leader at its first call. Such a start begins with a run, whatever the record says. */
+    private boolean startedAsLeader;
+
+    private @Nullable Lease ranIn;
+
+    IntervalJob(
+            JobHistory history,
+            JobTask task,
+            Schedule.Interval schedule,
+            TaskScheduler scheduler,
+            Clock clock,
+            BooleanSupplier leads) {
+        this.history = history;
+        this.task = task;
+        this.schedule = schedule;
+        this.scheduler = scheduler;
+        this.clock = clock;
+        this.leads = leads;
+        this.future = new JobFuture(clock);
+    }
+
+    /** Starts the first timer, as Spring has asked for it. */
+    void schedule(Function<Runnable, ? extends @Nullable ScheduledFuture<?>> asRequested) {
+        future.follow(asRequested.apply(task.forScheduler(() -> call(0))));
+    }
+
+    @Override
+    public JobFuture future() {
+        return future;
+    }
+
+    private void call(long byTimer) {
+        if (!isCancelled()) {
+            noteCall();
+            task.run(new ScheduledRun(history, clock.instant(), term -> admit(byTimer, term), this::isCancelled));
+        }
+    }
+
+    private synchronized void noteCall() {
+        startedAsLeader |= !called && leads.getAsBoolean();
+        called = true;
+    }
+
+    /** A call can arrive while a term begins. It either runs and keeps its timer, or is skipped for the new timer's call. */
+    private synchronized boolean admit(long byTimer, Lease term) {
+        if (byTimer == timer) {
+            ranIn = term;
+        }
+        return byTimer == timer;
+    }
+
+    @Override
+    public void onTerm(@Nullable Lease term) {
+        if (term == null || isCancelled()) {
+            return;
+        }
+        JobRecord record = history.beginTerm(term, firstWithoutRecord());
+        if (record == null) {
+            return;
+        }
+        Instant due = record.next();
+        Instant last = record.last();
+        if (last != null && !record.hasCompleted(last)) {
+            history.missed(term, last, "To repeat it, set catchUp in its @LeaderOnly");
+            due = schedule.after(last, record.updated());
+        }
+        restart(term, due);
+    }
+
+    /** A run in every term would multiply the runs. None at all would let frequent deploys starve the job. */
+    private synchronized Instant firstWithoutRecord() {
+        Instant next = future.next();
+        return ranIn == null || next == null ? schedule.first(clock.instant()) : next;
+    }
+
+    /** Leaves the timer alone within its initial delay, and if it has begun a run in this term. */
+    private synchronized void restart(Lease term, Instant due) {
+        if (!called || term.equals(ranIn)) {
+            return;
+        }
+        Instant now = clock.instant();
+        // The record may come from a clock that is ahead.
+        Instant latest = startedAsLeader && ranIn == null ? now : now.plus(schedule.period());
+        Instant start = due.isBefore(now) ? now : due.isAfter(latest) ? latest : due;
+        long next = timer + 1;
+        Runnable calls = task.forScheduler(() -> call(next));
+        try {
+            future.follow(
+                    schedule.isFixedRate()
+                            ? scheduler.scheduleAtFixedRate(calls, start, schedule.period())
+                            : scheduler.scheduleWithFixedDelay(calls, start, schedule.period()));
+            timer = next;
+        } catch (RuntimeException e) {
+            LOG.warn("{}: the scheduler has refused the job {}: {}", term, history.name(), e.toString());
+        }
+    }
+
+    @Override
+    public JobHistory history() {
+        return history;
+    }
+}

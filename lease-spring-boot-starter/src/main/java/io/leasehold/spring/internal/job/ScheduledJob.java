@@ -1,0 +1,22 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.spring.JobStatus;
+import io.leasehold.spring.internal.LeaseJobs;
+
+/** A job that has a task in the scheduler. */
+interface ScheduledJob extends LeaseJobs.Entry {
+    JobFuture future();
+
+    @Override
+    JobHistory history();
+
+    @Override
+    default boolean isCancelled() {
+        return future().isCancelled();
+    }
+
+    @Override
+    default JobStatus status() {
+        return history().status(future().next());
+    }
+}
