@@ -55,6 +55,9 @@ public @interface LeaderOnly {
      * transaction has committed, or, without one, if it has returned. So a job that stops early has to throw. During a hand-over
      * or a shutdown, any exception rolls its transaction back. An interval continues from the last completed run of any instance.
      *
+     * <p>If the store or a lost connection to the database fails a run, the leader retries it within this time, with a back-off.
+     * It doesn't retry other failures.
+     *
      * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can be
      * repeated. {@link ScheduledTime} tells the job its time.
      *

@@ -12,10 +12,15 @@ import org.springframework.scheduling.TaskScheduler;
 
 /**
  * A job with {@code catchUp}. Only the leader schedules it: the first run from the record, and each further run when the previous
- * one has returned.  Thread-safe.
+ * one has returned. It retries a run that the store has failed. Thread-safe.
  */
 final class CatchUpJob implements ScheduledJob {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+    private static final Duration FIRST_BACK_OFF = Duration.ofSeconds(1);
+    private static final Duration LONGEST_BACK_OFF = Duration.ofMinutes(5);
+
+    /** One call by the scheduler, and how long to wait if the store fails it. */
+    private record Call(Lease term, ScheduledRun run, Duration backOff) {}
 
     private final JobHistory history;
     private final JobTask task;
@@ -25,6 +30,12 @@ final class CatchUpJob implements ScheduledJob {
     private final Clock clock;
     private final JobFuture future;
     private @Nullable Lease term;
+
+    /** The only call that may begin. A cancellation alone can miss a call. */
+    private @Nullable Call planned;
+
+    /** The last call, from its return until the next one begins. With {@code @Async}, its run may still go on. */
+    private @Nullable Call returned;
 
     CatchUpJob(
             JobHistory history, JobTask task, Schedule schedule, Duration limit, TaskScheduler scheduler, Clock clock) {
@@ -71,6 +82,8 @@ final class CatchUpJob implements ScheduledJob {
 
     private synchronized void switchTo(@Nullable Lease current) {
         term = current;
+        planned = null;
+        returned = null;
         future.cancelNext();
     }
 
@@ -86,25 +99,81 @@ final class CatchUpJob implements ScheduledJob {
             history.missed(current, latest, "It is later than its catchUp of " + limit);
         }
         Instant time = isTooLate ? schedule.after(latest, latest) : latest;
+        ScheduledRun run = new ScheduledRun(history, time, current::equals, this::isCancelled);
+        run.onStoreFailure(() -> retryIfReturned(run));
+        plan(new Call(current, run, FIRST_BACK_OFF), time);
+    }
+
+    private synchronized void plan(Call call, Instant time) {
+        planned = call;
         try {
-            future.setNext(time, scheduler.schedule(task.forScheduler(() -> run(current, time)), time));
+            future.setNext(time, scheduler.schedule(task.forScheduler(() -> run(call)), time));
         } catch (RuntimeException e) {
             future.setNext(null, null);
-            if (!current.isSurrendering()) {
-                LOG.warn("{}: the scheduler has refused the job {}: {}", current, history.name(), e.toString());
+            if (!call.term().isSurrendering()) {
+                LOG.warn("{}: the scheduler has refused the job {}: {}", call.term(), history.name(), e.toString());
             }
         }
     }
 
-    private void run(Lease current, Instant time) {
-        if (isCancelled()) {
-            return;
+    private void run(Call call) {
+        if (begin(call)) {
+            try {
+                task.run(call.run());
+            } finally {
+                scheduleAfter(call);
+            }
         }
-        try {
-            task.run(new ScheduledRun(history, time, current::equals, this::isCancelled));
-        } finally {
-            scheduleFrom(current, schedule.after(time, clock.instant()));
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private synchronized boolean begin(Call call) {
+        boolean begins = call == planned && !isCancelled();
+        if (begins) {
+            returned = null;
         }
+        return begins;
+    }
+
+    private synchronized void scheduleAfter(Call call) {
+        if (call.term().equals(term)) {
+            returned = call;
+            if (!retry(call)) {
+                scheduleFrom(call.term(), schedule.after(call.run().time(), clock.instant()));
+            }
+        }
+    }
+
+    private synchronized void retryIfReturned(ScheduledRun run) {
+        if (returned != null && returned.run().equals(run)) {
+            boolean unused = retry(returned);
+        }
+    }
+
+    /** Plans a retry instead of the next time, if the store has failed the run and there is time for one. */
+    private synchronized boolean retry(Call failed) {
+        if (!failed.run().claimRetry()) {
+            return false;
+        }
+        Instant now = clock.instant();
+        Instant time = failed.run().time();
+        Instant begin = now.plus(failed.backOff());
+        if (isTooLate(time, begin) || !begin.isBefore(schedule.after(time, now))) {
+            history.missed(failed.term(), time, "The store has failed it, and no time is left for a retry");
+            return false;
+        }
+        LOG.warn(
+                "{}: the store has failed the job {}; retrying its run for {} at {}",
+                failed.term(),
+                history.name(),
+                time,
+                begin);
+        Duration twice = failed.backOff().multipliedBy(2);
+        future.cancelNext();
+        plan(
+                new Call(failed.term(), failed.run(), twice.compareTo(LONGEST_BACK_OFF) < 0 ? twice : LONGEST_BACK_OFF),
+                begin);
+        return true;
     }
 
     @Override

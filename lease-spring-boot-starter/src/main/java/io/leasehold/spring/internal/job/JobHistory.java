@@ -140,6 +140,10 @@ final class JobHistory implements LeaseJobs.History {
         return entry.writeWithTransaction(current, completed) ? completed : null;
     }
 
+    boolean hasCompleted(Instant time) {
+        return latest().hasCompleted(time);
+    }
+
     /** Whether a record that was added to a transaction has committed. */
     boolean hasCommitted(Lease current, @Nullable JobRecord joined) {
         return joined != null && entry.holds(current, joined);

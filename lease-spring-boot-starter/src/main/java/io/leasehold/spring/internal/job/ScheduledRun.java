@@ -6,6 +6,7 @@ import io.leasehold.spring.internal.CutOff;
 import io.leasehold.spring.internal.EarlyRollback;
 import io.leasehold.spring.internal.ThreadTransaction;
 import java.time.Instant;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
@@ -16,7 +17,7 @@ import org.springframework.aop.ProxyMethodInvocation;
 
 /**
  * One call of a job by the scheduler. It is an attribute of the method's invocation, so it passes through {@code @Async} and
- * {@code @Retryable}. Used by one thread at a time.
+ * {@code @Retryable}. Its attempts may come from several threads, and never overlap.
  */
 public final class ScheduledRun {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
@@ -36,6 +37,14 @@ public final class ScheduledRun {
     private volatile boolean returned;
 
     private volatile boolean succeeded;
+
+    private final AtomicBoolean attempting = new AtomicBoolean();
+    private volatile @Nullable Runnable onStoreFailure;
+
+    /** Of the latest attempt. Null unless the job retries. */
+    private volatile @Nullable StoreFailures storeFailures;
+
+    private final AtomicBoolean retryable = new AtomicBoolean();
 
     /**
      * @param mayRunIn asked before each attempt
@@ -57,6 +66,20 @@ public final class ScheduledRun {
 
     public static @Nullable Instant currentTime() {
         return TIME.get();
+    }
+
+    Instant time() {
+        return time;
+    }
+
+    /** The listener is called after an attempt that the store has failed, if the record shows that the run hasn't completed. */
+    void onStoreFailure(Runnable listener) {
+        onStoreFailure = listener;
+    }
+
+    /** Whether the latest attempt was such a one. True only once for each attempt. */
+    boolean claimRetry() {
+        return retryable.getAndSet(false);
     }
 
     void attachTo(ProxyMethodInvocation invocation) {
@@ -81,21 +104,45 @@ public final class ScheduledRun {
         return succeeded;
     }
 
-    /** Runs one admitted attempt, outside the job's transaction. */
+    /** Runs one admitted attempt, outside the job's transaction. The job's retry can coincide with one of {@code @Retryable}. */
     public @Nullable Object attempt(Lease term, MethodInvocation invocation) throws Throwable {
+        if (!attempting.compareAndSet(false, true)) {
+            return null;
+        }
+        Runnable listener = onStoreFailure;
+        try {
+            storeFailures = listener == null ? null : new StoreFailures(term);
+            return succeeded ? null : proceed(term, invocation);
+        } finally {
+            attempting.set(false);
+            if (listener != null && retryable.get()) {
+                listener.run();
+            }
+        }
+    }
+
+    private @Nullable Object proceed(Lease term, MethodInvocation invocation) throws Throwable {
         begunIn = term;
         joined = null;
         returned = false;
+        retryable.set(false);
         history.begin(time);
         TIME.set(time);
         boolean threw = true;
+        boolean failedByStore = false;
         try {
             Object result = invocation.proceed();
             threw = !returned && wasInterrupted(term);
             return result;
+        } catch (Throwable failure) {
+            StoreFailures failures = storeFailures;
+            failedByStore = failures != null && failures.include(failure);
+            throw failure;
         } finally {
             TIME.remove();
             succeeded = history.end(term, time, joined == null ? threw : !returned, joined) && history.isStored();
+            // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
+            retryable.set(failedByStore && !isCutOff(term) && !history.hasCompleted(time));
         }
     }
 
@@ -143,7 +190,7 @@ public final class ScheduledRun {
         if (wasInterrupted(term)) {
             CutOff.rollBack(term);
         } else {
-            joined = history.joinTransaction(term, time, false);
+            joinTransaction(term, false);
             returned = true;
         }
         return result;
@@ -154,7 +201,15 @@ public final class ScheduledRun {
         if (isCutOff(term)) {
             CutOff.rollBack(term);
         } else {
-            joined = history.joinTransaction(term, time, true);
+            joinTransaction(term, true);
+        }
+    }
+
+    private void joinTransaction(Lease term, boolean threw) {
+        joined = history.joinTransaction(term, time, threw);
+        StoreFailures failures = storeFailures;
+        if (failures != null) {
+            failures.watchTransaction();
         }
     }
 }
