@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The scheduled jobs that follow one lease, from its application context and from child contexts. Thread-safe. */
@@ -22,6 +23,8 @@ public final class LeaseJobs {
 
         History history();
 
+        /** Null if the schedule is switched off. */
+        @Nullable
         JobStatus status();
     }
 
@@ -38,17 +41,22 @@ public final class LeaseJobs {
     private volatile Future<?> write = CompletableFuture.completedFuture(null);
     private volatile @Nullable Lease term;
 
-    /** Adds a job. The factory receives its name, with a number if another job has that name. */
-    public synchronized <J extends Entry> J add(String name, Function<String, J> factory) {
+    /** Adds a job. The factory receives its name, with the first number from {@code first} on that no other job has. */
+    public synchronized <J extends Entry> J add(String name, int first, Function<String, J> factory) {
         jobs.values().removeIf(Entry::isCancelled);
-        String unique = name;
-        for (int number = 2; jobs.containsKey(unique); number++) {
-            unique = name + "#" + number;
+        int number = first;
+        while (jobs.containsKey(numbered(name, number))) {
+            number++;
         }
+        String unique = numbered(name, number);
         J job = factory.apply(unique);
         jobs.put(unique, job);
         job.onTerm(term);
         return job;
+    }
+
+    public static String numbered(String name, int number) {
+        return number == 1 ? name : name + "#" + number;
     }
 
     /** To be called once the calls of a term are admitted without delay, and with null when it ends. */
@@ -80,7 +88,7 @@ public final class LeaseJobs {
     public List<JobStatus> status() {
         return jobs.values().stream()
                 .filter(job -> !job.isCancelled())
-                .map(Entry::status)
+                .flatMap(job -> Stream.ofNullable(job.status()))
                 .toList();
     }
 }

@@ -63,6 +63,16 @@ class JobRecordsTest {
                 .containsExactlyInAnyOrderElementsOf(caughtUp("event 4", "03 02:00"));
     }
 
+    @Test
+    void theReleaseDoesNotCatchUpATimeThatThisBuildHadSwitchedOff() throws Exception {
+        loadFixture();
+        lead(Build.current(), directory, "02 01:00", "02 02:10", "-");
+
+        assertThat(lead(Build.of(release), directory, "02 03:00", "03 02:00"))
+                .filteredOn(run -> run.startsWith("cron"))
+                .containsExactly("cron " + at("03 02:00"));
+    }
+
     private static List<String> caughtUp(String event, String time) {
         return List.of(event, "cron " + at(time), "rate " + at(time), "failing " + at(time));
     }
@@ -77,6 +87,11 @@ class JobRecordsTest {
 
     /** Runs {@link OrderApplication#lead} on a build. */
     static List<String> lead(Build build, Path directory, String from, String until) throws Exception {
+        return lead(build, directory, from, until, "0 0 2 * * *");
+    }
+
+    private static List<String> lead(Build build, Path directory, String from, String until, String cron)
+            throws Exception {
         return build.withApplication()
                 .call(
                         directory,
@@ -85,6 +100,7 @@ class JobRecordsTest {
                                 "lead",
                                 leases(directory),
                                 at(from),
-                                at(until))));
+                                at(until),
+                                cron)));
     }
 }

@@ -33,7 +33,7 @@ class OrderApplication {
     private final List<String> done = new CopyOnWriteArrayList<>();
 
     /** Leads from one time to another, and shuts down. Returns the runs of the jobs, and the event that the stream handled. */
-    static List<String> lead(Path directory, Instant from, Instant until) {
+    static List<String> lead(Path directory, Instant from, Instant until, String cron) {
         ManualScheduler scheduler = new ManualScheduler(from);
         List<String> result = new CopyOnWriteArrayList<>();
         new ApplicationContextRunner()
@@ -42,6 +42,7 @@ class OrderApplication {
                 .withBean("taskScheduler", ManualScheduler.class, () -> scheduler)
                 .withPropertyValues(
                         "lease.name=orders", "lease.file.path=" + directory, "lease.ttl=1h", "lease.drain-timeout=30s")
+                .withPropertyValues("reports.cron=" + cron)
                 .run(context -> {
                     List<String> done = context.getBean(OrderApplication.class).done;
                     LeaderLifecycle lifecycle = context.getBean(LeaderLifecycle.class);
@@ -81,7 +82,7 @@ class OrderApplication {
         }
 
         @LeaderOnly(value = "orders", catchUp = "6h")
-        @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
+        @Scheduled(cron = "${reports.cron:0 0 2 * * *}", zone = "UTC")
         public void cron() {
             note("cron");
         }

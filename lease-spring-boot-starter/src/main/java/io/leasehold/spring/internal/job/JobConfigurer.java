@@ -7,12 +7,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.util.StringValueResolver;
 
 /**
  * Knows the {@code @Scheduled} methods of an application context, and puts a {@link JobScheduler} in front of its scheduler once
@@ -21,44 +24,80 @@ import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 public final class JobConfigurer implements SchedulingConfigurer {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
-    /** @param scheduled the schedules that the method has a task for */
-    private record Known(JobMethod method, Set<Object> scheduled) {}
-
     private final boolean records;
-    private final Map<String, List<Known>> byTask = new HashMap<>();
+    private final StringValueResolver values;
+    private final BooleanSupplier closed;
+    private final Map<String, List<MethodSchedules>> byTask = new HashMap<>();
+
+    /** A scope can replace a bean, and with it the bean's schedules. */
+    private final Map<String, MethodSchedules> byName = new ConcurrentHashMap<>();
+
     private @Nullable ScheduledTaskRegistrar registrar;
     private boolean hasJobs;
     private boolean installed;
 
-    public JobConfigurer(boolean records) {
+    /** @param closed whether the application context has closed; must not block */
+    public JobConfigurer(boolean records, StringValueResolver values, BooleanSupplier closed) {
         this.records = records;
+        this.values = values;
+        this.closed = closed;
     }
 
     /** To be called just before Spring creates the method's tasks. */
-    public synchronized void add(JobMethod method) {
-        List<Known> known = byTask.computeIfAbsent(method.taskName(), task -> new ArrayList<>());
+    public void add(JobMethod method) {
+        MethodSchedules schedules = new MethodSchedules(method);
+        if (register(schedules)) {
+            addDisabled(schedules, false);
+        }
+    }
+
+    /** Returns whether scheduling has started. */
+    private synchronized boolean register(MethodSchedules schedules) {
+        JobMethod method = schedules.method();
+        List<MethodSchedules> known = byTask.computeIfAbsent(method.taskName(), task -> new ArrayList<>());
         if (registrar != null) {
             // Tasks are now scheduled at once, so all earlier beans have theirs.
             known.clear();
         }
-        known.add(new Known(method, new HashSet<>()));
+        known.add(schedules);
+        byName.put(method.name(), schedules);
         hasJobs |= method.lease() != null;
         install();
+        return registrar != null;
+    }
+
+    /** Holds no lock, because an expression can create beans. */
+    private void addDisabled(MethodSchedules schedules, boolean cronFirst) {
+        JobMethod method = schedules.method();
+        BooleanSupplier cancelled = () -> closed.getAsBoolean() || !schedules.equals(byName.get(method.name()));
+        for (int number : schedules.findDisabled(values, cronFirst)) {
+            if (method.lease() != null) {
+                DisabledJob unused = method.lease()
+                        .get()
+                        .jobs()
+                        .add(method.name(), number, name -> new DisabledJob(schedules, name, cancelled));
+            }
+        }
     }
 
     /** Changes the proxies before the application uses them. */
     public synchronized void adviseAll() {
         byTask.values().stream()
                 .flatMap(List::stream)
-                .map(Known::method)
+                .map(MethodSchedules::method)
                 .filter(method -> method.lease() != null)
                 .forEach(JobTask::advise);
     }
 
     @Override
-    public synchronized void configureTasks(ScheduledTaskRegistrar configured) {
-        registrar = configured;
-        install();
+    public void configureTasks(ScheduledTaskRegistrar configured) {
+        List<MethodSchedules> existing;
+        synchronized (this) {
+            registrar = configured;
+            install();
+            existing = byTask.values().stream().flatMap(List::stream).toList();
+        }
+        existing.forEach(schedules -> addDisabled(schedules, true));
     }
 
     private void install() {
@@ -70,17 +109,15 @@ public final class JobConfigurer implements SchedulingConfigurer {
     }
 
     /** Several beans can share a method. Spring schedules them in the order in which they were created. */
-    private synchronized @Nullable JobMethod methodOf(Runnable task, Object schedule) {
-        List<Known> candidates = byTask.getOrDefault(task.toString(), List.of());
-        JobMethod found = null;
-        for (Known known : candidates) {
-            found = known.method();
-            if (known.scheduled().size() < found.schedules()
-                    && known.scheduled().add(schedule)) {
+    private synchronized @Nullable MethodSchedules methodOf(Runnable task, Object schedule) {
+        MethodSchedules found = null;
+        for (MethodSchedules known : byTask.getOrDefault(task.toString(), List.of())) {
+            found = known;
+            if (known.claim(schedule)) {
                 break;
             }
         }
-        return found == null || found.lease() == null ? null : found;
+        return found == null || found.method().lease() == null ? null : found;
     }
 
     /** Warns of jobs whose tasks have bypassed the scheduler. To be called when the application has started. */
@@ -93,8 +130,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
                 .forEach(list -> list.forEach(task -> tasks.add(task.toString())));
         List<String> missing = tasks.stream()
                 .flatMap(task -> byTask.getOrDefault(task, List.of()).stream())
-                .filter(known ->
-                        known.method().lease() != null && known.scheduled().isEmpty())
+                .filter(known -> known.method().lease() != null && !known.hasTasks())
                 .map(known -> known.method().name())
                 .sorted()
                 .toList();

@@ -23,11 +23,12 @@ final class JobScheduler implements TaskScheduler {
     private record Parts(Admission lease, JobHistory history, JobTask task, Clock clock) {}
 
     private final TaskScheduler delegate;
-    private final BiFunction<Runnable, Object, @Nullable JobMethod> methods;
+    private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
     private final boolean records;
 
     /** @param methods finds the {@code @LeaderOnly} method of a task, given a key for its schedule */
-    JobScheduler(TaskScheduler delegate, BiFunction<Runnable, Object, @Nullable JobMethod> methods, boolean records) {
+    JobScheduler(
+            TaskScheduler delegate, BiFunction<Runnable, Object, @Nullable MethodSchedules> methods, boolean records) {
         this.delegate = delegate;
         this.methods = methods;
         this.records = records;
@@ -40,7 +41,7 @@ final class JobScheduler implements TaskScheduler {
 
     @Override
     public @Nullable ScheduledFuture<?> schedule(Runnable task, Trigger trigger) {
-        JobMethod method = trigger instanceof CronTrigger ? methods.apply(task, trigger) : null;
+        MethodSchedules method = trigger instanceof CronTrigger ? methods.apply(task, trigger) : null;
         if (method == null) {
             return delegate.schedule(task, trigger);
         }
@@ -83,7 +84,7 @@ final class JobScheduler implements TaskScheduler {
             boolean isFixedRate,
             Function<Runnable, ScheduledFuture<?>> scheduler) {
         Schedule.Interval schedule = new Schedule.Interval(start, period, isFixedRate);
-        JobMethod method = methods.apply(task, schedule.id());
+        MethodSchedules method = methods.apply(task, schedule.id());
         if (method == null) {
             return scheduler.apply(task);
         }
@@ -96,10 +97,11 @@ final class JobScheduler implements TaskScheduler {
     }
 
     private ScheduledFuture<?> add(
-            JobMethod method,
+            MethodSchedules schedules,
             Runnable springTask,
             Function<Clock, Schedule> times,
             Function<Parts, ScheduledJob> withoutCatchUp) {
+        JobMethod method = schedules.method();
         Admission lease = Objects.requireNonNull(method.lease()).get();
         JobTask task = new JobTask(springTask, method);
         Clock clock = clockOf(task);
@@ -107,8 +109,8 @@ final class JobScheduler implements TaskScheduler {
         Duration catchUp = method.catchUp();
         Mode mode = catchUp == null ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
         return lease.jobs()
-                .add(method.name(), name -> {
-                    JobHistory history = new JobHistory(new RecordEntry(name), schedule, mode, clock);
+                .add(method.name(), 1, name -> {
+                    JobHistory history = new JobHistory(schedules.entry(name), schedule, mode, clock);
                     return catchUp == null
                             ? withoutCatchUp.apply(new Parts(lease, history, task, clock))
                             : new CatchUpJob(history, task, schedule, catchUp, delegate, clock);

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,12 +20,25 @@ final class RecordEntry {
     /** A record from further ahead would block the job until then. */
     private static final Duration MAX_CLOCK_LEAD = Duration.ofDays(1);
 
+    private static final String DISABLED = "cron -";
+
     private final String name;
     private final String key;
+    private final Function<Lease, @Nullable String> former;
 
-    RecordEntry(String name) {
+    /** @param former finds the record that an earlier release may have stored under another name */
+    RecordEntry(String name, Function<Lease, @Nullable String> former) {
         this.name = name;
-        this.key = ReservedEntries.PREFIX + "job/" + name;
+        this.key = keyOf(name);
+        this.former = former;
+    }
+
+    static String keyOf(String name) {
+        return ReservedEntries.PREFIX + "job/" + name;
+    }
+
+    static Map<String, String> entries(Lease term) {
+        return state(term).acknowledged();
     }
 
     String name() {
@@ -35,7 +49,7 @@ final class RecordEntry {
     @Nullable
     JobRecord read(Lease term, Schedule schedule, Instant now) {
         String text = text(term);
-        JobRecord found = text == null ? null : JobRecord.parse(text);
+        JobRecord found = newer(parse(text), parse(former.apply(term)), schedule.id());
         if (found == null || found.updated().isAfter(now.plus(MAX_CLOCK_LEAD))) {
             if (text != null) {
                 LOG.warn(
@@ -50,15 +64,40 @@ final class RecordEntry {
             return found;
         }
         Instant next = schedule.afterChange(found, now);
-        LOG.warn(
-                "{}: the job {} has another schedule or time zone than on an earlier leader: '{}' instead of '{}'. It"
-                        + " continues at {}",
-                term,
-                name,
-                schedule.id(),
-                found.schedule(),
-                next);
+        if (!found.schedule().equals(DISABLED)) {
+            LOG.warn(
+                    "{}: the job {} has another schedule or time zone than on an earlier leader: '{}' instead of '{}'."
+                            + " It continues at {}",
+                    term,
+                    name,
+                    schedule.id(),
+                    found.schedule(),
+                    next);
+        }
         return found.withSchedule(schedule.id(), next, now);
+    }
+
+    private static @Nullable JobRecord newer(@Nullable JobRecord own, @Nullable JobRecord other, String schedule) {
+        if (other == null || !other.schedule().equals(schedule)) {
+            return own;
+        }
+        return own != null
+                        && own.schedule().equals(schedule)
+                        && !other.updated().isAfter(own.updated())
+                ? own
+                : other;
+    }
+
+    private static @Nullable JobRecord parse(@Nullable String text) {
+        return text == null ? null : JobRecord.parse(text);
+    }
+
+    /** To every release, that is a change of the schedule. The times before a change aren't caught up. */
+    void markDisabled(Lease term) {
+        JobRecord found = parse(text(term));
+        if (found != null && !found.schedule().equals(DISABLED)) {
+            write(term, found.withSchedule(DISABLED, Schedule.NEVER, found.updated()));
+        }
     }
 
     boolean holds(Lease term, JobRecord record) {
@@ -76,7 +115,7 @@ final class RecordEntry {
     }
 
     private @Nullable String text(Lease term) {
-        return state(term).acknowledged().get(key);
+        return entries(term).get(key);
     }
 
     private static TransactionalState state(Lease term) {

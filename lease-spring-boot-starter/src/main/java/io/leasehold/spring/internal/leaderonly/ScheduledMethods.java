@@ -33,7 +33,8 @@ final class ScheduledMethods {
         this.leases = leases;
         // A registered singleton comes after the application's configurers, which may set the scheduler.
         if (!beans.containsSingleton(CONFIGURER)) {
-            beans.registerSingleton(CONFIGURER, new JobConfigurer(records));
+            beans.registerSingleton(
+                    CONFIGURER, new JobConfigurer(records, values, () -> !beans.containsSingleton(CONFIGURER)));
         }
         this.configurer = (JobConfigurer) Objects.requireNonNull(beans.getSingleton(CONFIGURER));
     }

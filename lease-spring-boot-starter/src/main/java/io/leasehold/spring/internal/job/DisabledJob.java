@@ -1,0 +1,68 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.Lease;
+import io.leasehold.spring.JobStatus;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.LeaseJobs;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A schedule with the cron expression {@code -}. The leader notes that in its record, so that no leader catches up. Thread-safe. */
+final class DisabledJob implements LeaseJobs.Entry, LeaseJobs.History {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+
+    private final MethodSchedules schedules;
+    private final RecordEntry entry;
+    private final BooleanSupplier cancelled;
+    private volatile boolean unwritten;
+
+    DisabledJob(MethodSchedules schedules, String name, BooleanSupplier cancelled) {
+        this.schedules = schedules;
+        this.entry = new RecordEntry(name, term -> null);
+        this.cancelled = cancelled;
+    }
+
+    @Override
+    public void onTerm(@Nullable Lease term) {
+        if (term != null && term.keepsState()) {
+            unwritten = true;
+            storeAgain(term);
+        }
+    }
+
+    @Override
+    public boolean isUnwritten() {
+        return unwritten;
+    }
+
+    @Override
+    public void storeAgain(Lease term) {
+        try {
+            if (unwritten && !isCancelled()) {
+                Map<String, String> unused = schedules.inherited(term);
+                entry.markDisabled(term);
+            }
+            unwritten = false;
+        } catch (RuntimeException e) {
+            LOG.debug("{}: the record of the job {} can't be written yet", term, entry.name(), e);
+        }
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return cancelled.getAsBoolean();
+    }
+
+    @Override
+    public LeaseJobs.History history() {
+        return this;
+    }
+
+    @Override
+    public @Nullable JobStatus status() {
+        return null;
+    }
+}
