@@ -288,8 +288,8 @@ public final class LeaderLease implements AutoCloseable {
      * {@link Lease#state()}.
      *
      * @param entries the new state
-     * @throws NotHolderException if this process doesn't lead, the term is already ending, or the work doesn't stop before the
-     *     deadline; nothing was written
+     * @throws NotHolderException if this process doesn't lead, the term is already ending, or the term ends before the
+     *     work has stopped; nothing was written
      * @throws IllegalStateException if the lease has no state store
      */
     public void replaceState(Map<String, String> entries) {
@@ -320,8 +320,9 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Leaves the election. A leader steps down, waits for its listeners until the deadline at most, and releases the
-     * lease if they have stopped. If the lease store hangs, this method waits one more renew interval.
+     * Leaves the election. A leader steps down, waits for its listeners, and releases the lease if they have stopped. It
+     * keeps renewing for the {@linkplain LeaseSettings#stepDownTimeout() step-down timeout} at most, and then waits only until
+     * the deadline. If the lease store hangs, this method waits one more renew interval.
      *
      * <p>A call from a listener doesn't wait. An interrupt ends the wait but not the close, and the interrupt flag
      * stays set. Does nothing if the lease isn't started.

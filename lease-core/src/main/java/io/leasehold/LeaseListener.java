@@ -20,8 +20,8 @@ public interface LeaseListener {
 
     /**
      * Stops the work, and returns when it has stopped. The lease is released only if every listener returns normally
-     * before the deadline; otherwise it expires. {@link Lease#isHeld()} stays true meanwhile, unless the term has
-     * already ended.
+     * before the deadline; otherwise it expires. The leader keeps renewing meanwhile, at most for the {@linkplain
+     * LeaseSettings#stepDownTimeout() step-down timeout}. {@link Lease#isHeld()} stays true, unless the term has already ended.
      *
      * @param lease the term that ends
      * @param reason why it ends

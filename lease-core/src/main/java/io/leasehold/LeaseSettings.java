@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * @param application the application's name, to find out when two applications share a lease by mistake; empty if unknown
  * @param ttl how long a term lasts without a confirmed renew
  * @param renewInterval the time from one renew to the next, and from one look of a standby to the next
- * @param drainTimeout how long the work may take to stop when a surrender begins; zero: it is not waited for before the
- *     deadline
+ * @param drainTimeout how long before the deadline the work begins to stop if no renewal is confirmed; zero: at the deadline
  * @param retryDelay the pause before a failed read or write is tried again
  * @param maxClockSkew how far apart the wall clocks of two processes may be; counts only when a process that has just
  *     started finds a lease that had expired before
+ * @param stepDownTimeout how long a leader keeps renewing while it waits for its work to stop; at least the drain timeout
  */
 @SuppressWarnings("deprecation")
 public record LeaseSettings(
@@ -33,7 +33,8 @@ public record LeaseSettings(
         Duration renewInterval,
         Duration drainTimeout,
         Duration retryDelay,
-        Duration maxClockSkew) {
+        Duration maxClockSkew,
+        Duration stepDownTimeout) {
 
     /** The longest text that a name or a holder prefix may be. */
     private static final int MAX_TEXT = 200;
@@ -42,6 +43,7 @@ public record LeaseSettings(
     private static final Duration LONGEST = Duration.ofDays(365);
     private static final Duration LEAST_MARGIN = Duration.ofMillis(20);
     private static final int MARGIN_FRACTION = 50;
+    private static final int STEP_DOWN_TTLS = 10;
 
     /**
      * Checks every value and the relations between them.
@@ -51,9 +53,10 @@ public record LeaseSettings(
      * @param application the application's name, or an empty text
      * @param ttl how long a term lasts without a confirmed renew
      * @param renewInterval the time from one renew to the next
-     * @param drainTimeout how long the work may take to stop
+     * @param drainTimeout how long before the deadline the work begins to stop
      * @param retryDelay the pause before a failed read or write is tried again
      * @param maxClockSkew how far apart two wall clocks may be
+     * @param stepDownTimeout how long a leader keeps renewing while its work stops
      * @throws LeaseConfigurationException when a value breaks a rule
      */
     public LeaseSettings {
@@ -67,6 +70,7 @@ public record LeaseSettings(
         requireDuration("drain-timeout", drainTimeout, Duration.ZERO);
         requireDuration("retry-delay", retryDelay, SHORTEST);
         requireDuration("max-clock-skew", maxClockSkew, Duration.ZERO);
+        requireDuration("step-down-timeout", stepDownTimeout, Duration.ZERO);
         Duration renewals = renewInterval.multipliedBy(2);
         Duration needed = renewals.plus(drainTimeout);
         if (ttl.minus(margin(ttl)).compareTo(needed) < 0) {
@@ -85,6 +89,47 @@ public record LeaseSettings(
                     "it must not be longer than the renew interval, " + renewInterval,
                     "Shorten the retry delay.");
         }
+        if (stepDownTimeout.compareTo(drainTimeout) < 0) {
+            throw new InvalidSettingException(
+                    "step-down-timeout",
+                    stepDownTimeout.toString(),
+                    "it must not be shorter than the drain timeout, " + drainTimeout,
+                    "Lengthen the step-down timeout, or shorten the drain timeout.");
+        }
+    }
+
+    /**
+     * Creates settings with the default step-down timeout.
+     *
+     * @param name the lease's name
+     * @param holderPrefix what holder ids begin with
+     * @param application the application's name, or an empty text
+     * @param ttl how long a term lasts without a confirmed renew
+     * @param renewInterval the time from one renew to the next
+     * @param drainTimeout how long before the deadline the work begins to stop
+     * @param retryDelay the pause before a failed read or write is tried again
+     * @param maxClockSkew how far apart two wall clocks may be
+     * @throws LeaseConfigurationException when a value breaks a rule
+     */
+    public LeaseSettings(
+            String name,
+            String holderPrefix,
+            String application,
+            Duration ttl,
+            Duration renewInterval,
+            Duration drainTimeout,
+            Duration retryDelay,
+            Duration maxClockSkew) {
+        this(
+                name,
+                holderPrefix,
+                application,
+                ttl,
+                renewInterval,
+                drainTimeout,
+                retryDelay,
+                maxClockSkew,
+                defaultStepDownTimeout(ttl));
     }
 
     /**
@@ -94,7 +139,7 @@ public record LeaseSettings(
      * @param holderPrefix the start of this instance's id
      * @param ttl how long a term lasts without a renewal
      * @param renewInterval the time between two renewals
-     * @param drainTimeout how long the work may take to stop
+     * @param drainTimeout how long before the deadline the work begins to stop
      * @param verifyDelay the retry delay
      * @param maxClockSkew how far apart two clocks may be
      * @deprecated Use {@link #builder}.
@@ -140,7 +185,21 @@ public record LeaseSettings(
      */
     public LeaseSettings named(String other) {
         return new LeaseSettings(
-                other, holderPrefix, application, ttl, renewInterval, drainTimeout, retryDelay, maxClockSkew);
+                other,
+                holderPrefix,
+                application,
+                ttl,
+                renewInterval,
+                drainTimeout,
+                retryDelay,
+                maxClockSkew,
+                stepDownTimeout);
+    }
+
+    private static Duration defaultStepDownTimeout(Duration ttl) {
+        requireDuration("ttl", ttl, SHORTEST);
+        Duration timeout = ttl.multipliedBy(STEP_DOWN_TTLS);
+        return timeout.compareTo(LONGEST) > 0 ? LONGEST : timeout;
     }
 
     private static Duration margin(Duration ttl) {
@@ -206,6 +265,7 @@ public record LeaseSettings(
         private @Nullable Duration drainTimeout;
         private @Nullable Duration retryDelay;
         private @Nullable Duration maxClockSkew;
+        private @Nullable Duration stepDownTimeout;
 
         private Builder(String name) {
             this.name = name;
@@ -256,13 +316,24 @@ public record LeaseSettings(
         }
 
         /**
-         * How long the work may take to stop. Default: a third of the ttl.
+         * How long before the deadline the work begins to stop if no renewal is confirmed. Default: a third of the ttl.
          *
          * @param value the timeout, zero for none, or null for the default
          * @return this builder
          */
         public Builder drainTimeout(@Nullable Duration value) {
             drainTimeout = value;
+            return this;
+        }
+
+        /**
+         * How long a leader keeps renewing while it waits for its work to stop. The lease then expires. Default: ten ttls.
+         *
+         * @param value at least the drain timeout, or null for the default
+         * @return this builder
+         */
+        public Builder stepDownTimeout(@Nullable Duration value) {
+            stepDownTimeout = value;
             return this;
         }
 
@@ -320,7 +391,8 @@ public record LeaseSettings(
                     effectiveRenew,
                     drainTimeout != null ? drainTimeout : effectiveTtl.dividedBy(3),
                     retryDelay != null ? retryDelay : defaultRetryDelay(effectiveRenew),
-                    maxClockSkew != null ? maxClockSkew : DEFAULT_SKEW);
+                    maxClockSkew != null ? maxClockSkew : DEFAULT_SKEW,
+                    stepDownTimeout != null ? stepDownTimeout : defaultStepDownTimeout(effectiveTtl));
         }
 
         private static Duration defaultRetryDelay(Duration renewInterval) {

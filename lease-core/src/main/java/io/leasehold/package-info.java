@@ -17,8 +17,10 @@
  *
  * <p>The <em>deadline</em> of a term is the start of its last confirmed renewal, plus the ttl, less a margin for clock drift.
  * The margin is a fiftieth of the ttl, and at least 20 ms. From the deadline on, {@code isHeld()} is false, even if the store
- * hangs. The listeners are stopped one drain timeout earlier, at the <em>drain point</em>. The lease is released only after they
- * have returned; otherwise it expires.
+ * hangs. The listeners are stopped one drain timeout earlier, at the <em>drain point</em>.
+ *
+ * <p>The lease is released only after the listeners have returned. The leader keeps renewing while it waits for them, at most for
+ * the step-down timeout. The lease then expires.
  *
  * <h2>The leader that cannot confirm</h2>
  *

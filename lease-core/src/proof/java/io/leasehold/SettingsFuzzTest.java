@@ -14,8 +14,15 @@ import org.junit.jupiter.api.Test;
 /** Random settings: they hold every relation, down to a term that can be held and renewed, or the setting is named. */
 @Tag("search")
 class SettingsFuzzTest {
-    private static final List<String> SETTINGS =
-            List.of("name", "holder-id", "ttl", "renew-interval", "drain-timeout", "retry-delay", "max-clock-skew");
+    private static final List<String> SETTINGS = List.of(
+            "name",
+            "holder-id",
+            "ttl",
+            "renew-interval",
+            "drain-timeout",
+            "step-down-timeout",
+            "retry-delay",
+            "max-clock-skew");
     private static final List<Duration> EDGES = List.of(
             Duration.ZERO,
             Duration.ofNanos(1),
@@ -59,6 +66,7 @@ class SettingsFuzzTest {
                         .drainTimeout(duration(random))
                         .retryDelay(duration(random))
                         .maxClockSkew(duration(random))
+                        .stepDownTimeout(duration(random))
                         .build();
                 requireUsable(settings);
             } catch (LeaseConfigurationException e) {

@@ -121,6 +121,25 @@ class CloseTest {
     }
 
     @Test
+    void closingWaitsForWorkThatOutlastsTheTtl() throws Exception {
+        LeaderLease lease = leading(TTL);
+        FutureTask<Boolean> close = closing(lease);
+        try (Gate gate = new Gate()) {
+            recorder.onSurrendered = gate::pass;
+            begin(close);
+            gate.awaitReached();
+            for (int renewal = 0; renewal < 18; renewal++) {
+                time.advance(lease.settings().renewInterval());
+                await().until(() ->
+                        lease.isHeld() && lease.status().sinceConfirmed().isZero());
+            }
+            assertThat(close).isNotDone();
+        }
+        close.get();
+        assertThat(isReleased()).isTrue();
+    }
+
+    @Test
     void closingAStandbyTellsNoListener() {
         LeaderLease leader = leading(LONG);
         CallRecorder idle = new CallRecorder();

@@ -60,6 +60,7 @@ class LeaseObserverTest {
                 .ttl(TTL)
                 .renewInterval(RENEW)
                 .drainTimeout(DRAIN)
+                .stepDownTimeout(DRAIN)
                 .build();
         return new Contender(id, settings, store, state, clock, workers);
     }

@@ -59,6 +59,7 @@ class LeaseSettingsTest {
         assertThat(settings.ttl()).isEqualTo(Duration.ofSeconds(30));
         assertThat(settings.renewInterval()).isEqualTo(Duration.ofSeconds(5));
         assertThat(settings.drainTimeout()).isEqualTo(Duration.ofSeconds(10));
+        assertThat(settings.stepDownTimeout()).isEqualTo(Duration.ofMinutes(5));
         assertThat(settings.retryDelay()).isEqualTo(Duration.ofMillis(500));
         assertThat(settings.maxClockSkew()).isEqualTo(Duration.ofSeconds(60));
         assertThat(settings.margin()).isEqualTo(Duration.ofMillis(600));
@@ -94,6 +95,7 @@ class LeaseSettingsTest {
                 .ttl(null)
                 .renewInterval(null)
                 .drainTimeout(null)
+                .stepDownTimeout(null)
                 .retryDelay(null)
                 .maxClockSkew(null)
                 .build();
@@ -147,6 +149,25 @@ class LeaseSettingsTest {
                 .isInstanceOfSatisfying(
                         LeaseConfigurationException.class,
                         e -> assertThat(e.setting()).isEqualTo(setting.text));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PT9S", "PT0S", "PT-1S", "PT8761H"})
+    void aStepDownTimeoutIsBetweenTheDrainTimeoutAndAYear(Duration value) {
+        assertThatThrownBy(LeaseSettings.builder("orders").stepDownTimeout(value)::build)
+                .isInstanceOfSatisfying(LeaseConfigurationException.class, e -> {
+                    assertThat(e.setting()).isEqualTo("step-down-timeout");
+                    assertThat(e.action()).isNotEmpty();
+                })
+                .hasMessageStartingWith("step-down-timeout is " + value + ": it must ");
+    }
+
+    @Test
+    void settingsForAnotherLeaseKeepTheStepDownTimeout() {
+        Duration timeout = Duration.ofSeconds(10);
+        LeaseSettings settings =
+                LeaseSettings.builder("orders").stepDownTimeout(timeout).build();
+        assertThat(settings.named("orders-0").stepDownTimeout()).isEqualTo(timeout);
     }
 
     @Test

@@ -455,7 +455,7 @@ public final class Partitions implements AutoCloseable {
 
     /**
      * Stops the work on all partitions, waits for that, and lets the other instances take over at once. Then closes the lease
-     * stores.
+     * stores. The wait has the limits of {@link LeaderLease#close()}.
      */
     @Override
     public void close() {

@@ -4,6 +4,7 @@ import io.leasehold.HookedLeaseStore;
 import io.leasehold.Lease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.NotHolderException;
+import io.leasehold.SurrenderReason;
 import io.leasehold.VouchingStateStore;
 import io.leasehold.explorer.ExploredEmission.Begun;
 import io.leasehold.explorer.ExploredEmission.Broken;
@@ -99,6 +100,12 @@ final class ExploredProcess implements Executor {
     private long dueAtNs;
     private int commits;
 
+    /** When the last step-down reaches its limit. */
+    private long renewUntilNs;
+
+    /** Whether the running step began after that limit, while the work went on. */
+    private boolean pastTheLimit;
+
     /** A process as it is right after its start. */
     ExploredProcess(ExplorerWorld world, Birth birth, List<ExploredReply> replies) {
         this.powerFails = world.allowed.containsKey(Allowance.POWER_FAILURES);
@@ -158,7 +165,10 @@ final class ExploredProcess implements Executor {
             case HEARS -> throw new IllegalStateException("Nothing waits for an answer");
             case WORK_STOPS -> calls.remove().run();
             case GUARD -> election.tick();
-            case STEP_DOWN -> election.stepDown();
+            case STEP_DOWN -> {
+                renewUntilNs = clock.monotonicNs() + settings.stepDownTimeout().toNanos();
+                election.stepDown();
+            }
         }
         beginWork();
     }
@@ -173,13 +183,28 @@ final class ExploredProcess implements Executor {
     private void step() {
         woken = false;
         long inNs = Election.NEVER;
+        pastTheLimit = isSteppingDown() && clock.monotonicNs() >= renewUntilNs;
         try {
             inNs = election.step();
         } catch (RuntimeException e) {
             broken(Rule.STEPS_RETURN, "a step ended with " + e);
         }
+        pastTheLimit = false;
+        if (isSteppingDown()
+                && clock.monotonicNs() < renewUntilNs
+                && inNs > settings.renewInterval().toNanos()) {
+            broken(Rule.RENEWED_WHILE_THE_WORK_STOPS, "no renewal is due while the work goes on");
+        }
         before = null;
         dueAtNs = inNs == Election.NEVER ? Election.NEVER : clock.monotonicNs() + inNs;
+    }
+
+    private boolean isSteppingDown() {
+        Term term = election.term();
+        return term != null
+                && term.reason() == SurrenderReason.STEPPED_DOWN
+                && !term.remaining().isZero()
+                && work.isGoingOn();
     }
 
     private void commit() {
@@ -210,6 +235,9 @@ final class ExploredProcess implements Executor {
         FileRequest request = names.outside(asked);
         beginWork();
         work.looksAt(request);
+        if (pastTheLimit && request.text().contains("\"released\":false")) {
+            broken(Rule.NOT_RENEWED_PAST_THE_LIMIT, "a renewal after the step-down timeout");
+        }
         FileRequest previous = before;
         before = request;
         for (ExploredInput next = next(); next != null; next = next()) {
@@ -309,6 +337,8 @@ final class ExploredProcess implements Executor {
                 + dueAtNs
                 + ' '
                 + commits
+                + ' '
+                + (isSteppingDown() ? renewUntilNs : 0)
                 + ' '
                 + calls.size()
                 + ' '

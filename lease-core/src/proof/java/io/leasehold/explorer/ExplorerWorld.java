@@ -64,14 +64,14 @@ final class ExplorerWorld {
     static ExplorerWorld of(String title, int... ttls) {
         ExplorerWorld world = new ExplorerWorld(title);
         for (int ttl : ttls) {
-            world.settings.add(settings(ttl, 0));
+            world.settings.add(settings(ttl, 0, 0));
         }
         return world;
     }
 
-    /** Processes that have so many ticks to drain. */
-    ExplorerWorld draining(int ticks) {
-        settings.replaceAll(s -> settings((int) s.ttl().dividedBy(TICK), ticks));
+    /** Processes with this drain timeout and this step-down timeout, in ticks. */
+    ExplorerWorld draining(int drain, int stepDown) {
+        settings.replaceAll(s -> settings((int) s.ttl().dividedBy(TICK), drain, stepDown));
         return this;
     }
 
@@ -85,7 +85,8 @@ final class ExplorerWorld {
                 s.renewInterval(),
                 s.drainTimeout(),
                 s.retryDelay(),
-                Duration.ZERO));
+                Duration.ZERO,
+                s.stepDownTimeout()));
         return this;
     }
 
@@ -156,13 +157,14 @@ final class ExplorerWorld {
         return title;
     }
 
-    private static LeaseSettings settings(int ttl, int drain) {
+    private static LeaseSettings settings(int ttl, int drain, int stepDown) {
         return LeaseSettings.builder(NAME)
                 .holderPrefix("host")
                 .ttl(TICK.multipliedBy(ttl))
                 .renewInterval(ttl == 1 ? SHORT_RENEW_INTERVAL : RENEW_INTERVAL)
                 .retryDelay(MOMENT)
                 .drainTimeout(RENEW_INTERVAL.multipliedBy(drain))
+                .stepDownTimeout(RENEW_INTERVAL.multipliedBy(stepDown))
                 .build();
     }
 }

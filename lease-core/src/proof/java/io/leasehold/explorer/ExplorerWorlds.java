@@ -35,9 +35,16 @@ final class ExplorerWorlds {
                         .allow(Allowance.FAILED_WRITES, 1)
                         .allow(Allowance.CRASHES, 1),
                 ExplorerWorld.of("two processes step down", 3, 3)
-                        .draining(1)
+                        .draining(1, 1)
                         .allow(Allowance.STEP_DOWNS, 1)
                         .allow(Allowance.FAILED_READS, 1),
+                ExplorerWorld.of("two processes, the work stops slowly", 2, 2)
+                        .draining(0, 3)
+                        .allow(Allowance.STEP_DOWNS, 1)
+                        .allow(Allowance.COMMITS, 1)
+                        .allow(Allowance.FAILED_READS, 1)
+                        .lasting(6)
+                        .after("A", "A", "B"),
                 ExplorerWorld.of("two processes, different ttls", 3, 2).lasting(5),
                 ExplorerWorld.of("three processes, different ttls", 4, 1, 1).lasting(5),
                 ExplorerWorld.of("two processes, the lease is emptied", 2, 2)

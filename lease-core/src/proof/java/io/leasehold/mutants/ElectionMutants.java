@@ -64,6 +64,27 @@ final class ElectionMutants {
                                 "if (listeners.haveStopped() && (state == null || state.prepareRelease())) {",
                                 "if (term.isDraining()) {")),
                 Mutant.explored(
+                        "RENEWALS_END_AT_THE_DRAIN_TIMEOUT",
+                        "two processes, the work stops slowly",
+                        Rule.RENEWED_WHILE_THE_WORK_STOPS,
+                        Mutant.edit(
+                                LEADER,
+                                "listeners.areIdle() && term.drainTimeoutPassed()",
+                                "term.drainTimeoutPassed()")),
+                Mutant.explored(
+                        "WORK_THAT_HANGS_IS_RENEWED_FOR_EVER",
+                        "two processes, the work stops slowly",
+                        Rule.NOT_RENEWED_PAST_THE_LIMIT,
+                        Mutant.edit(LEADER, "term.drainLimitPassed() ||", "")),
+                Mutant.explored(
+                        "A_DRAINING_TERM_HAS_NO_DEADLINE",
+                        "two processes, the work stops slowly",
+                        Rule.ONE_HOLDER,
+                        Mutant.edit(
+                                "internal/term/Term.java",
+                                "return clock.elapsedNsSince(at.confirmed);",
+                                "return at.stage == Stage.DRAINING ? 0 : clock.elapsedNsSince(at.confirmed);")),
+                Mutant.explored(
                         "A_GARBLED_LEASE_IS_WAITED_FOR_THE_OWN_TTL",
                         "two processes, the lease is garbled",
                         Rule.ONE_HOLDER,

@@ -25,6 +25,8 @@ public final class SimulationChecks {
         A_SEAL_FENCES,
         CALLS_COME_IN_PAIRS,
         RELEASED_AFTER_THE_WORK,
+        RENEWED_WHILE_THE_WORK_STOPS,
+        NOT_RENEWED_PAST_THE_LIMIT,
         STEPS_RETURN,
         SOMEBODY_LEADS,
         A_HOT_STANDBY_TAKES_OVER

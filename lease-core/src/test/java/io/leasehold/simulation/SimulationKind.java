@@ -54,6 +54,8 @@ enum SimulationKind {
             case A_TERM_NEVER_COMES_BACK,
                     CALLS_COME_IN_PAIRS,
                     RELEASED_AFTER_THE_WORK,
+                    RENEWED_WHILE_THE_WORK_STOPS,
+                    NOT_RENEWED_PAST_THE_LIMIT,
                     STEPS_RETURN,
                     SOMEBODY_LEADS,
                     A_HOT_STANDBY_TAKES_OVER -> false;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * more. A process that rests after it stepped down, or backs off from a state that could not be opened, does so at the same
  * time, for a ttl at most, and not on top of it. A term that was draining when the trouble ended, or drains from its
  * beginning because it was claimed long before or its lease was closed meanwhile, does not count as led: where its work does
- * not stop it is renewed for a drain timeout more, and then runs out. Then the bound is that much longer.
+ * not stop it is renewed for the step-down timeout, and then runs out. Then the bound is that much longer.
  *
  * <p>Then the leader dies, and the others, which have been watching it, take over: within its ttl and a twentieth after the
  * beginning of its last confirmed write where they were told of that write, and a renew interval later where they had to
@@ -76,7 +76,7 @@ final class SimulationLiveness {
         long ttlNs = simulation.time().longestTtlNs();
         long renewNs = longest(LeaseSettings::renewInterval);
         long drainNs = simulation.processes().stream().anyMatch(SimulatedProcess::mayDrain)
-                ? longest(LeaseSettings::drainTimeout)
+                ? longest(LeaseSettings::stepDownTimeout)
                 : 0;
         long boundNs = (long) (DRIFT * (ttlNs + renewNs + longest(LeaseSettings::retryDelay) + drainNs));
         lastWithoutLeaderNs = calmNs;

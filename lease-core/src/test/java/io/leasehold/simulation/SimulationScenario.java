@@ -167,6 +167,7 @@ final class SimulationScenario {
                 .holderPrefix("host")
                 .ttl(ttl)
                 .drainTimeout(drain)
+                .stepDownTimeout(drain.multipliedBy(4))
                 .maxClockSkew(wildClocks ? Duration.ofDays(365) : Duration.ofMillis(SKEW_MS))
                 .build();
     }

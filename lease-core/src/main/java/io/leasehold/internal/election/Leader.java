@@ -96,8 +96,9 @@ final class Leader {
             if (listeners.haveStopped() && (state == null || state.prepareRelease())) {
                 return release();
             }
-            if (term.drainTimeoutPassed()) {
-                // Work that doesn't stop gets no more renewals, so the lease expires.
+            // Only running work is worth the long wait. A failed stop or a hanging check of the state isn't.
+            if (term.drainLimitPassed() || (listeners.areIdle() && term.drainTimeoutPassed())) {
+                // Without renewals, the lease expires.
                 return new Next.Stay(untilLimitNs);
             }
         }

@@ -63,7 +63,7 @@ public final class Term implements StateOwner {
         this.validNs = settings.ttl().minus(settings.margin()).toNanos();
         this.untilDrainPointNs = validNs - settings.drainTimeout().toNanos();
         this.onSurrender = onSurrender;
-        this.drainLimit = settings.drainTimeout();
+        this.drainLimit = settings.stepDownTimeout();
         this.status = new AtomicReference<>(new TermStatus(Stage.HELD, claimed, null, null));
     }
 
@@ -157,9 +157,13 @@ public final class Term implements StateOwner {
         return offered && reason() == SurrenderReason.LISTENER_FAILED;
     }
 
-    /** Sets for how long the lease is renewed while the term drains, counted from the surrender. */
+    /** Sets for how long the lease is renewed while the work stops, counted from the surrender. It is the step-down timeout at first. */
     public void limitDrain(Duration limit) {
         drainLimit = limit;
+    }
+
+    public Duration drainLimit() {
+        return drainLimit;
     }
 
     /** Completes when the term leaves the stage HELD. Only to be waited for, because the timer may be the thread that completes it. */
@@ -206,9 +210,19 @@ public final class Term implements StateOwner {
         return validNs - elapsedNs(status());
     }
 
+    /** Whether the term surrendered at least a drain timeout ago. */
     public boolean drainTimeoutPassed() {
+        return surrenderedFor(settings.drainTimeout());
+    }
+
+    /** Whether the renewals have ended, even if the work is still running. See {@link #limitDrain}. */
+    public boolean drainLimitPassed() {
+        return surrenderedFor(drainLimit);
+    }
+
+    private boolean surrenderedFor(Duration time) {
         Moment since = status().surrendered;
-        return since != null && clock.elapsedNsSince(since) >= drainLimit.toNanos();
+        return since != null && clock.elapsedNsSince(since) >= time.toNanos();
     }
 
     @Override

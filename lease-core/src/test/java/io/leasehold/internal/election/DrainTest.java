@@ -15,12 +15,15 @@ import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The end of a term whose work takes time to stop: the work has stopped when the test lets the listener return. */
 class DrainTest {
     private static final Duration TTL = Duration.ofSeconds(10);
     private static final Duration RENEW = Duration.ofSeconds(2);
     private static final Duration DRAIN = Duration.ofSeconds(3);
+    private static final Duration STEP_DOWN = Duration.ofSeconds(31);
     private static final Duration VALID = Duration.ofMillis(9_800);
     private static final Duration DRAIN_POINT = VALID.minus(DRAIN);
     private static final Duration MILLI = Duration.ofMillis(1);
@@ -40,6 +43,7 @@ class DrainTest {
                 .ttl(TTL)
                 .renewInterval(RENEW)
                 .drainTimeout(DRAIN)
+                .stepDownTimeout(STEP_DOWN)
                 .build();
         holder = new Contender("holder", settings, directory.store(), null, clock, calls::add);
         holder.settle();
@@ -115,7 +119,7 @@ class DrainTest {
     @Test
     void workThatDoesNotStopInTimeLeavesTheTermToRunOut() {
         holder.election.stepDown();
-        holder.pass(DRAIN);
+        holder.pass(STEP_DOWN);
         int writes = holder.store.writes;
         holder.pass(TTL);
         assertThat(holder.store.writes).isEqualTo(writes);
@@ -125,15 +129,68 @@ class DrainTest {
     }
 
     @Test
-    void theLeaseIsRenewedWhileItDrainsAndNotAfterTheDrainTimeout() {
+    void theLeaseIsRenewedWhileItDrainsAndNotAfterTheStepDownTimeout() {
         holder.pass(RENEW);
         holder.election.stepDown();
-        holder.pass(RENEW);
+        holder.pass(STEP_DOWN.minusSeconds(1));
         assertThat(holder.status().sinceConfirmed()).isZero();
         holder.pass(DRAIN);
         assertThat(holder.status().sinceConfirmed()).isEqualTo(DRAIN);
         holder.pass(RENEW);
         assertThat(holder.status().sinceConfirmed()).isEqualTo(DRAIN.plus(RENEW));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STEPPED_DOWN", "CLOSED", "UNCONFIRMED", "STATE_CHANGED", "LISTENER_FAILED"})
+    void workThatOutlastsTheTtlKeepsTheLeaseUntilItHasStopped(SurrenderReason reason) {
+        holder.term().drain(reason);
+        holder.pass(STEP_DOWN.minus(MILLI));
+        assertThat(holder.isHeld()).isTrue();
+        deliver();
+        holder.settle();
+        assertThat(isReleased()).isTrue();
+    }
+
+    @Test
+    void aDrainingLeaderThatCannotRenewStopsByItsDeadline() {
+        holder.election.stepDown();
+        holder.pass(TTL);
+        storeFails();
+        holder.pass(VALID.minus(MILLI));
+        assertThat(holder.isHeld()).isTrue();
+        holder.pass(MILLI);
+        assertThat(holder.isHeld()).isFalse();
+    }
+
+    @Test
+    void theLimitOfOneTermCanBeLengthenedAndShortened() {
+        holder.election.stepDown();
+        holder.term().limitDrain(STEP_DOWN.multipliedBy(3));
+        holder.pass(STEP_DOWN.multipliedBy(2));
+        assertThat(holder.isHeld()).isTrue();
+        holder.term().limitDrain(Duration.ZERO);
+        holder.pass(VALID);
+        assertThat(holder.isHeld()).isFalse();
+    }
+
+    @Test
+    void aStopThatHasFailedIsRenewedForOnlyTheDrainTimeout() {
+        holder.listeners.add(new LeaseListener() {
+            @Override
+            public void onAcquired(Lease lease) {}
+
+            @Override
+            public void onSurrendered(Lease lease, SurrenderReason reason) {
+                throw new IllegalStateException("cannot stop");
+            }
+        });
+        holder.settle();
+        deliver();
+        holder.election.stepDown();
+        deliver();
+        holder.pass(DRAIN.plus(VALID));
+        assertThat(holder.isHeld()).isFalse();
+        assertThat(isReleased()).isFalse();
     }
 
     @Test
