@@ -35,7 +35,7 @@ public final class RecordingObserver implements LeaseObserver {
     }
 
     /** What has ended since this was asked last. */
-    List<String> take() {
+    public List<String> take() {
         List<String> taken = List.copyOf(ended);
         ended.clear();
         return taken;

@@ -24,6 +24,7 @@ public final class LeaseMemory {
     private @Nullable Long restsUntilNs;
 
     private boolean othersFirst;
+    private boolean usesHeadStarts;
 
     public LeaseMemory(Duration ownTtl) {
         longestTtl = ownTtl;
@@ -88,6 +89,12 @@ public final class LeaseMemory {
 
     public synchronized void letOthersGoFirst(boolean first) {
         othersFirst = first;
+        usesHeadStarts |= first;
+    }
+
+    /** Whether this process has ever let others go first. The other instances then probably do that, too. */
+    synchronized boolean usesHeadStarts() {
+        return usesHeadStarts;
     }
 
     /** Whether this process claims a vacant lease only after waiting one renew interval for other instances. */

@@ -221,7 +221,8 @@ final class Standby {
         long nowNs = clock.nanoTime();
         yieldsUntilNs = switch (ended) {
             case CONTEND -> null;
-            case OFFER -> nowNs + 2 * candidate.renewIntervalNs();
+            // A standby that lets others go first claims one renew interval after its poll.
+            case OFFER -> nowNs + (memory.usesHeadStarts() ? 3 : 2) * candidate.renewIntervalNs();
             case YIELD ->
                 memory.letsOthersGoFirst()
                         ? null

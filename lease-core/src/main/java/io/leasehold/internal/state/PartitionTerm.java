@@ -6,6 +6,7 @@ import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.term.StateOwner;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -54,6 +55,11 @@ record PartitionTerm(StateOwner term, String name, long epoch, Consumer<Surrende
     @Override
     public Moment lastConfirmed() {
         return term.lastConfirmed();
+    }
+
+    @Override
+    public CompletableFuture<Void> whenEnded() {
+        return term.whenEnded();
     }
 
     @Override

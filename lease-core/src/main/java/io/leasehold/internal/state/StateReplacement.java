@@ -4,8 +4,8 @@ import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.term.StateOwner;
 import io.leasehold.state.StateStoreException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -14,12 +14,10 @@ import org.jspecify.annotations.Nullable;
  * earlier write could be overwritten by work that has read the old state. Thread-safe.
  */
 final class StateReplacement {
-    private static final long POLL_MS = 100;
-
     private final StateOwner term;
     private final GroupCommitter committer;
-    /** Set during a replacement. The latch opens when the work has stopped. */
-    private final AtomicReference<@Nullable CountDownLatch> pending = new AtomicReference<>();
+    /** Set during a replacement. It completes when the work has stopped. */
+    private final AtomicReference<@Nullable CompletableFuture<Void>> pending = new AtomicReference<>();
 
     StateReplacement(StateOwner term, GroupCommitter committer) {
         this.term = term;
@@ -28,17 +26,18 @@ final class StateReplacement {
 
     /** Ends the term, and returns when the change is durable. */
     void run(StateChange change) {
-        CountDownLatch stopped = new CountDownLatch(1);
+        CompletableFuture<Void> stopped = new CompletableFuture<>();
         try {
             if (!pending.compareAndSet(null, stopped) || !term.drain(SurrenderReason.STATE_CHANGED)) {
                 throw refused("the term is already ending");
             }
-            while (!stopped.await(POLL_MS, TimeUnit.MILLISECONDS)) {
-                if (!term.isHeld()) {
-                    throw refused("the term ended before the leader's work had stopped");
-                }
+            CompletableFuture.anyOf(stopped, term.whenEnded()).get();
+            if (!stopped.isDone()) {
+                throw refused("the term ended before the leader's work had stopped");
             }
             committer.commit(change);
+        } catch (ExecutionException e) {
+            throw new StateStoreException(term + ": the state was not replaced", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StateStoreException(term + ": interrupted; the state was not replaced", e);
@@ -52,9 +51,9 @@ final class StateReplacement {
 
     /** Lets a waiting replacement write, and returns whether the release has to wait for it. */
     boolean proceedIfPending() {
-        CountDownLatch stopped = pending.get();
+        CompletableFuture<Void> stopped = pending.get();
         if (stopped != null) {
-            stopped.countDown();
+            stopped.complete(null);
         }
         return stopped != null;
     }

@@ -5,6 +5,7 @@ import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 /** The right to write a state: a {@link Term}, or the ownership of one partition within a term. {@link Term} explains the methods. */
 public interface StateOwner {
@@ -25,6 +26,8 @@ public interface StateOwner {
     long untilDeadlineNs();
 
     Moment lastConfirmed();
+
+    CompletableFuture<Void> whenEnded();
 
     boolean drain(SurrenderReason reason);
 

@@ -172,6 +172,7 @@ public final class Term implements StateOwner {
     }
 
     /** Like {@link #whenSurrendering()}, for the end of the term. */
+    @Override
     public CompletableFuture<Void> whenEnded() {
         return ended;
     }

@@ -100,6 +100,11 @@ public class TermLincheckTest {
         if (told.get() != expected) {
             throw new IllegalStateException("told " + told.get() + " times of " + lease);
         }
+        boolean ended = lease.reason() != null && !lease.isDraining();
+        if (lease.whenSurrendering().isDone() != (expected == 1)
+                || lease.whenEnded().isDone() != ended) {
+            throw new IllegalStateException("wrong signals of " + lease);
+        }
     }
 
     @Test

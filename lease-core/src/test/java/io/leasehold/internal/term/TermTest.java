@@ -223,6 +223,24 @@ class TermTest {
     }
 
     @Test
+    void aDrainSignalsTheSurrenderAndTheDeadlineSignalsTheEnd() {
+        assertThat(lease.whenSurrendering()).isNotDone();
+        lease.drain(SurrenderReason.STEPPED_DOWN);
+        assertThat(lease.whenSurrendering()).isCompleted();
+        assertThat(lease.whenEnded()).isNotDone();
+        clock.advance(TTL);
+        long unused = lease.enforceDeadline();
+        assertThat(lease.whenEnded()).isCompleted();
+    }
+
+    @Test
+    void aTermThatEndsAtOnceGivesBothSignals() {
+        lease.end(SurrenderReason.FENCED);
+        assertThat(lease.whenSurrendering()).isCompleted();
+        assertThat(lease.whenEnded()).isCompleted();
+    }
+
+    @Test
     void aTermTellsItsNameAndHolderAndEpoch() {
         Lease view = Internals.LEASES.create(lease, null);
         assertThat(view.name()).isEqualTo("orders");
