@@ -45,7 +45,7 @@ public record LeaseCounts(
         ACKNOWLEDGED,
         /** Refused for a higher epoch. */
         FENCED,
-        /** Not known. */
+        /** Failed. Outside a transaction, it may have been written. */
         UNKNOWN
     }
 }

@@ -1,7 +1,9 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
+import io.leasehold.state.StateStoreException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -16,6 +18,9 @@ import org.slf4j.LoggerFactory;
 /** The SQL that tags a transaction, and that locks and writes the state's row within it. */
 final class JdbcTransactions implements ConditionalStateStore.Database {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcTransactions.class);
+
+    /** PostgreSQL's answer to every statement after one that has failed. */
+    private static final String ABORTED = "25P02";
 
     private final JdbcStateStore store;
     private final DataSource dataSource;
@@ -109,7 +114,11 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
         try {
             return TransactionLimit.of(sessions.product()).run(transaction, limit, statement);
         } catch (SQLException e) {
-            throw store.failure("could not be locked or written by a transaction", e);
+            StateStoreException failure = store.failure("could not be locked or written by a transaction", e);
+            if (ABORTED.equals(e.getSQLState())) {
+                throw TransactionFailure.aborted(failure);
+            }
+            throw SqlFailure.of(e) == SqlFailure.CONFLICT ? TransactionFailure.conflict(failure) : failure;
         }
     }
 

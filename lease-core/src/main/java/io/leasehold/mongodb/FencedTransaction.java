@@ -3,6 +3,7 @@ package io.leasehold.mongodb;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import io.leasehold.internal.json.Json;
+import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
@@ -20,6 +21,7 @@ final class FencedTransaction implements StateSession.Enlistment {
     private static final Logger LOG = LoggerFactory.getLogger(FencedTransaction.class);
 
     private static final int WRITE_CONFLICT = 112;
+    private static final int NO_SUCH_TRANSACTION = 251;
 
     /** New entries in the fence document. The state's document is locked while there is one. */
     private record Checkpoint(String fence, StateRecord replaced, Map<String, String> entries) {}
@@ -96,8 +98,11 @@ final class FencedTransaction implements StateSession.Enlistment {
         try {
             return statement.getAsBoolean();
         } catch (StateStoreException e) {
-            mayBeLocked = before || !MongoCalls.hasCode(e, WRITE_CONFLICT);
-            throw e;
+            if (MongoCalls.hasCode(e, WRITE_CONFLICT)) {
+                mayBeLocked = before;
+                throw TransactionFailure.conflict(e);
+            }
+            throw MongoCalls.hasCode(e, NO_SUCH_TRANSACTION) ? TransactionFailure.aborted(e) : e;
         }
     }
 

@@ -8,6 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.SteppedLeases;
+import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
@@ -33,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -84,6 +86,36 @@ class DatabaseTransactionsTest {
         session.verify();
         session.write(Map.of("orders", "3"));
         assertThat(states.snapshot()).isEqualTo(Map.of("orders", "3"));
+    }
+
+    @Test
+    void aTransactionThatTheApplicationHasBrokenIsNoFailureOfTheStore() throws Exception {
+        StateSession session = states(TestDatabase.POSTGRESQL).open(1, "a", "lease");
+        try (Connection transaction = TestDatabase.POSTGRESQL.begin();
+                Statement statement = transaction.createStatement()) {
+            assertThatThrownBy(() -> statement.execute("select 1 / 0")).isInstanceOf(SQLException.class);
+
+            assertThatThrownBy(() -> session.join(transaction, LIMIT, before -> Map.of("orders", "1")))
+                    .isInstanceOfSatisfying(
+                            TransactionFailure.class,
+                            e -> assertThat(e.isConflict()).isFalse());
+        }
+    }
+
+    @Test
+    void aTransactionThatLosesAgainstAnotherCommitReportsAConflict() throws Exception {
+        StateSession session = states(TestDatabase.POSTGRESQL).open(1, "a", "lease");
+        try (Connection transaction = TestDatabase.POSTGRESQL.begin();
+                Statement statement = transaction.createStatement()) {
+            transaction.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            statement.execute("select 1");
+            session.write(Map.of("invoices", "1"));
+
+            assertThatThrownBy(() -> session.join(transaction, LIMIT, before -> Map.of("orders", "1")))
+                    .isInstanceOfSatisfying(
+                            TransactionFailure.class,
+                            e -> assertThat(e.isConflict()).isTrue());
+        }
     }
 
     @ParameterizedTest

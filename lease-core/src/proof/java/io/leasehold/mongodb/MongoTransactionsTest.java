@@ -9,6 +9,7 @@ import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Updates;
 import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandStartedEvent;
+import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.mongodb.OrderWriter.Transaction;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
@@ -100,6 +101,31 @@ class MongoTransactionsTest {
 
             assertThat(waited).hasSize(writes).filteredOn(each -> each).hasSize(ofMajority);
         }
+    }
+
+    @Test
+    void aTransactionThatTheApplicationHasBrokenIsNoFailureOfTheStore() {
+        leader.begin(state).insert(1).fence().commit();
+        Transaction transaction = leader.begin(state);
+        assertThatThrownBy(() -> transaction.insert(1)).hasMessageContaining("duplicate key");
+
+        assertThatThrownBy(() -> transaction.checkpoint("offset", "1"))
+                .isInstanceOfSatisfying(
+                        TransactionFailure.class,
+                        e -> assertThat(e.isConflict()).isFalse());
+        transaction.rollBack();
+    }
+
+    @Test
+    void aWriteConflictIsReportedAsAConflict() {
+        Transaction transaction = leader.begin(state).insert(1);
+        failOnce("update", "errorCode", 112);
+
+        assertThatThrownBy(() -> transaction.checkpoint("offset", "1"))
+                .isInstanceOfSatisfying(
+                        TransactionFailure.class,
+                        e -> assertThat(e.isConflict()).isTrue());
+        transaction.rollBack();
     }
 
     @Test

@@ -66,6 +66,9 @@ public final class Election {
     private volatile boolean closed;
     private boolean warned;
 
+    /** The epoch that follows this process's last offer; 0 if there was none. */
+    private long epochAfterOffer;
+
     /** @param workers runs tasks that may block, such as listeners and commits */
     public Election(
             Candidate candidate,
@@ -149,6 +152,7 @@ public final class Election {
         if (next instanceof Next.TermEnded ended) {
             lastSeen = current.leader().record();
             standby.reset(ended);
+            epochAfterOffer = ended == Next.TermEnded.OFFER ? current.term().epoch() + 1 : 0;
             leadership = null;
             current.recorder().logNextRole(closing ? "left the election" : "on standby");
         }
@@ -163,6 +167,9 @@ public final class Election {
                 won.begun(),
                 candidate.clock(),
                 this::termIsEnding);
+        if (won.epoch() == epochAfterOffer) {
+            term.markTakenBack();
+        }
         FencedState state = session == null
                 ? null
                 : new FencedState(

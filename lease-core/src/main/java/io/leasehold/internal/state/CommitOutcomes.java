@@ -1,23 +1,37 @@
 package io.leasehold.internal.state;
 
 import io.leasehold.LeaseCounts.CommitOutcome;
+import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.LeaseCounters;
 import io.leasehold.internal.term.StateOwner;
+import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.StateFenceException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the result of each commit and verification to the counters, the health status and the term. Thread-safe. */
 final class CommitOutcomes {
+    /** Failures without a success in between. Each kind has its own, because one can keep failing while the others work. */
+    private enum Streak {
+        ALONE,
+        CHECKPOINTS,
+        FENCES,
+        /** Any success ends it, and so does a ttl without a conflict. */
+        CONFLICTS
+    }
+
     private final StateOwner term;
     private final LeaseCounters counters;
     private final LongConsumer onHigherEpoch;
     private final Runnable requestStep;
+    private final Map<Streak, Moment> failingSince = new ConcurrentHashMap<>();
     private volatile @Nullable String commitFailure;
-    private volatile @Nullable Moment failingSince;
+    private volatile @Nullable Moment lastConflict;
 
     CommitOutcomes(StateOwner term, LeaseCounters counters, LongConsumer onHigherEpoch, Runnable requestStep) {
         this.term = term;
@@ -28,8 +42,26 @@ final class CommitOutcomes {
 
     void acknowledged(int commits) {
         counters.committed(CommitOutcome.ACKNOWLEDGED, commits);
+        failingSince.remove(Streak.ALONE);
+        failingSince.remove(Streak.CONFLICTS);
+        markHealthy();
+    }
+
+    /** @param withCheckpoint false if the transaction was only fenced */
+    void transactionCommitted(boolean withCheckpoint) {
+        if (withCheckpoint) {
+            failingSince.clear();
+            acknowledged(1);
+            return;
+        }
+        failingSince.remove(Streak.CONFLICTS);
+        if (failingSince.remove(Streak.FENCES) != null && failingSince.isEmpty()) {
+            markHealthy();
+        }
+    }
+
+    private void markHealthy() {
         commitFailure = null;
-        failingSince = null;
         setHealth(null);
     }
 
@@ -45,22 +77,48 @@ final class CommitOutcomes {
         requestStep.run();
     }
 
-    /** Steps down if commits fail for a ttl while renewals succeed. Otherwise this leader would repeat its work forever. */
     void failed(Throwable cause, int commits) {
-        counters.committed(CommitOutcome.UNKNOWN, commits);
         commitFailure = describe(cause);
-        setHealth(commitFailure);
-        Moment since = failingSince;
-        if (since == null) {
-            failingSince = term.lastConfirmed();
-        } else if (term.lastConfirmed().since(since) >= term.settings().ttl().toNanos()) {
-            term.drain(SurrenderReason.STATE_UNAVAILABLE);
+        continueStreak(Streak.ALONE, cause, commits);
+    }
+
+    /** @param withCheckpoint false if the transaction was only to be fenced */
+    void failedInTransaction(Throwable cause, boolean withCheckpoint) {
+        if (cause instanceof TransactionFailure failure) {
+            if (failure.isConflict()) {
+                conflicted(cause);
+            }
+        } else if (!(cause instanceof NotHolderException)) {
+            Streak streak = withCheckpoint ? Streak.CHECKPOINTS : Streak.FENCES;
+            // The next verification clears a single failure, because the next transaction may be hours away.
+            if (failingSince.containsKey(streak)) {
+                commitFailure = describe(cause);
+            }
+            continueStreak(streak, cause, 1);
         }
     }
 
-    /** Never ends the term, because the cause may be a mere conflict. The next verification clears the health status. */
-    void failedInTransaction(Throwable cause) {
+    private void conflicted(Throwable cause) {
+        Moment before = lastConflict;
+        lastConflict = term.clock().now();
+        if (before != null && term.clock().elapsedNsSince(before) >= ttlNs()) {
+            failingSince.remove(Streak.CONFLICTS);
+        }
+        continueStreak(Streak.CONFLICTS, cause, 1);
+    }
+
+    /** Lets another instance try if commits fail for a ttl while renewals succeed. This leader would repeat its work forever. */
+    private void continueStreak(Streak streak, Throwable cause, int commits) {
+        counters.committed(CommitOutcome.UNKNOWN, commits);
         setHealth(describe(cause));
+        Moment since = failingSince.putIfAbsent(streak, term.lastConfirmed());
+        if (since != null && term.lastConfirmed().since(since) >= ttlNs()) {
+            term.commitsKeepFailing();
+        }
+    }
+
+    private long ttlNs() {
+        return term.settings().ttl().toNanos();
     }
 
     void transactionUnknown() {

@@ -130,7 +130,7 @@ public final class FencedState extends TransactionalState implements SizeLimited
             outcomes.fenced(e, 1);
             throw e;
         } catch (Throwable e) {
-            outcomes.failedInTransaction(e);
+            outcomes.failedInTransaction(e, !change.isEmpty());
             throw e;
         }
     }
@@ -138,8 +138,8 @@ public final class FencedState extends TransactionalState implements SizeLimited
     /** If the outcome can't be determined, the cached entries may be wrong. The term ends, and the next one reads the store. */
     private void transactionEnded(StateSession.Joined write, boolean committed, StateChange change) {
         try {
-            if (write.ended(committed) && !change.isEmpty()) {
-                outcomes.acknowledged(1);
+            if (write.ended(committed)) {
+                outcomes.transactionCommitted(!change.isEmpty());
             }
         } catch (Throwable e) {
             staleBecause = "the outcome of a transaction is not known";

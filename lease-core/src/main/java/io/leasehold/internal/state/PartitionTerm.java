@@ -69,6 +69,11 @@ record PartitionTerm(StateOwner term, String name, long epoch, Consumer<Surrende
     }
 
     @Override
+    public void commitsKeepFailing() {
+        drain(SurrenderReason.STATE_UNAVAILABLE);
+    }
+
+    @Override
     public boolean end(SurrenderReason reason) {
         return drain(reason);
     }

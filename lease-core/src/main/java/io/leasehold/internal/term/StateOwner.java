@@ -31,5 +31,7 @@ public interface StateOwner {
 
     boolean drain(SurrenderReason reason);
 
+    void commitsKeepFailing();
+
     boolean end(SurrenderReason reason);
 }

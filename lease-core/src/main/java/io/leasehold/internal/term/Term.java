@@ -36,6 +36,8 @@ public final class Term implements StateOwner {
             @Nullable Moment surrendered,
             @Nullable SurrenderReason reason) {}
 
+    private static final int TTLS_BETWEEN_OFFERS = 10;
+
     private final LeaseSettings settings;
     private final String holder;
     private final long epoch;
@@ -47,7 +49,8 @@ public final class Term implements StateOwner {
     private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Duration drainLimit;
-    private volatile boolean offered;
+    private volatile @Nullable SurrenderReason offeredFor;
+    private volatile @Nullable Moment takenBack;
 
     /**
      * @param claimed the time before the claim was written
@@ -148,13 +151,36 @@ public final class Term implements StateOwner {
      * two renew intervals. Returns false if the term was already draining or over.
      */
     public boolean offer() {
+        return offer(SurrenderReason.LISTENER_FAILED);
+    }
+
+    /** Offers the lease, unless no other instance has wanted it recently. */
+    @Override
+    public void commitsKeepFailing() {
+        Moment since = takenBack;
+        if (since == null
+                || clock.elapsedNsSince(since) / TTLS_BETWEEN_OFFERS
+                        >= settings.ttl().toNanos()) {
+            offer(SurrenderReason.STATE_UNAVAILABLE);
+        }
+    }
+
+    private boolean offer(SurrenderReason reason) {
+        if (isSurrendering()) {
+            return false;
+        }
         // Set first, because the release may follow before drain() returns.
-        offered = true;
-        return drain(SurrenderReason.LISTENER_FAILED);
+        offeredFor = reason;
+        return drain(reason);
+    }
+
+    /** Notes that this term directly follows an offer of this process. */
+    public void markTakenBack() {
+        takenBack = clock.now();
     }
 
     public boolean wasOffered() {
-        return offered && reason() == SurrenderReason.LISTENER_FAILED;
+        return offeredFor != null && offeredFor == reason();
     }
 
     /** Sets for how long the lease is renewed while the work stops, counted from the surrender. It is the step-down timeout at first. */
