@@ -267,6 +267,11 @@ final class PartitionRunner {
         }
     }
 
+    /** The terms that are ending, and whose work takes long to stop. */
+    Set<Term> slowEnds() {
+        return slowEnds;
+    }
+
     /** The stopped partitions that would have to wait for the other work of their term. */
     List<OwnedPartition> stoppedEarly() {
         return all().stream()

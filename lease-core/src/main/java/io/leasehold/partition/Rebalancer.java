@@ -133,6 +133,7 @@ final class Rebalancer implements MemberLease.Listener {
         restartForReplacements(poll, instances);
         runner.all().forEach(runner::reconcile);
         transferStopped(poll);
+        runner.slowEnds().forEach(term -> withdrawOffer(poll, term));
         verifier.verifyIfDue(runner.all());
         // 6. Contend for the member leases.
         if (poll.errors.isEmpty()) {
@@ -262,6 +263,14 @@ final class Rebalancer implements MemberLease.Listener {
                     .count());
             setup.requestPoll().run();
         }));
+    }
+
+    /** A partition that is sent to a draining term would be idle until all the work of that term has stopped. */
+    private void withdrawOffer(Poll poll, Term term) {
+        Offer stored = poll.view().state(term.member()).offer();
+        if (stored != null && stored.main() && term.isHeld()) {
+            poll.attempt(() -> AssignmentWriter.transfer(term, List.of(), offer(poll, term)));
+        }
     }
 
     private void summarize(Poll poll, Instances instances) {

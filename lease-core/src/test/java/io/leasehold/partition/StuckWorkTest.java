@@ -111,6 +111,27 @@ class StuckWorkTest {
     }
 
     @Test
+    void anInstanceThatWaitsForAllItsWorkAtTheCloseIsNoReceiverAnyMore() {
+        Partitions first = cluster.start();
+        awaitHeld(first, COUNT);
+        Partitions second = cluster.start(new Partitions.Handler() {
+            @Override
+            public void end(Partition partition) {
+                release.join();
+            }
+        });
+        awaitHeld(second, COUNT / 2);
+
+        CompletableFuture<Void> closing = CompletableFuture.runAsync(second::close, Workers.SHARED);
+        await().until(() -> first.status().instances().size() == 1);
+        assertThat(first.held()).hasSize(COUNT / 2);
+        release.complete(true);
+
+        closing.join();
+        awaitHeld(first, COUNT);
+    }
+
+    @Test
     void anActionThatHangsIsReportedAndItsPartitionStays() {
         Partitions first = startAlone(new Partitions.Handler() {});
         CompletableFuture<Void> action =
