@@ -41,10 +41,10 @@ final class ExplorerWorlds {
                 ExplorerWorld.of("two processes, the work stops slowly", 2, 2)
                         .draining(0, 3)
                         .allow(Allowance.STEP_DOWNS, 1)
-                        .allow(Allowance.COMMITS, 1)
                         .allow(Allowance.FAILED_READS, 1)
+                        .withoutState()
                         .lasting(6)
-                        .after("A", "A", "B"),
+                        .after("A", "B"),
                 ExplorerWorld.of("two processes, different ttls", 3, 2).lasting(5),
                 ExplorerWorld.of("three processes, different ttls", 4, 1, 1).lasting(5),
                 ExplorerWorld.of("two processes, the lease is emptied", 2, 2)
