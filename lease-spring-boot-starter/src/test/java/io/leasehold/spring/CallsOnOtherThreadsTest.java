@@ -211,6 +211,48 @@ class CallsOnOtherThreadsTest {
     }
 
     @Test
+    void aCallThatQueuesItselfAgainEndsSoonAfterTheDrainTimeout() {
+        lead(false, context -> {
+            Service service = context.getBean(Service.class);
+            Runnable again = new Runnable() {
+                @Override
+                public void run() {
+                    if (calls.incrementAndGet() == 3) {
+                        clock.advance(Duration.ofMinutes(20));
+                    }
+                    service.callLater(this);
+                }
+            };
+            run(Work.CALL, context, again);
+            beginHandOver(context);
+
+            while (!queue.isEmpty() && calls.get() < 10) {
+                queue.remove().run();
+            }
+
+            assertThat(calls).hasValue(4);
+            awaitRelease(context);
+        });
+    }
+
+    @Test
+    void workThatOutlastsTheDrainTimeoutCanStillQueueCalls() {
+        lead(false, context -> {
+            Service service = context.getBean(Service.class);
+            run(Work.CALL, context, () -> {
+                beginHandOver(context);
+                clock.advance(Duration.ofMinutes(20));
+                service.callLater(() -> onOtherThread(() -> service.call(calls::incrementAndGet)));
+            });
+
+            queue.remove().run();
+
+            assertThat(calls).hasValue(1);
+            awaitRelease(context);
+        });
+    }
+
+    @Test
     void theReleaseDoesNotWaitForADiscardedCallUntilTheLeaseExpires(CapturedOutput log) {
         application(false)
                 .withPropertyValues("lease.name=orders", "lease.drain-timeout=1s")

@@ -32,6 +32,8 @@ public final class Admission {
         UNKNOWN,
         /** This lease's work, or its container. */
         WORK,
+        /** An executor. The call was queued by this lease's work. */
+        WORK_QUEUE,
         /** An executor. The call was {@linkplain Admission#queueCall() queued} by a late call, another lease or a partition. */
         QUEUE
     }
@@ -153,9 +155,10 @@ public final class Admission {
                     || (caller == Caller.UNKNOWN && !isWorkRunning())) {
                 return false;
             }
-            late = caller != Caller.WORK || LeaderContext.current().isLate();
+            late = (caller != Caller.WORK && caller != Caller.WORK_QUEUE)
+                    || LeaderContext.current().isLate();
         }
-        beginWork(current, late);
+        beginWork(current, late, caller == Caller.WORK_QUEUE);
         if (!late) {
             timelyCalls.incrementAndGet();
         }
@@ -211,6 +214,15 @@ public final class Admission {
         return current.enqueue();
     }
 
+    /** How a call begins that this thread queues now. A chain of queued calls becomes late after the drain timeout, and then ends. */
+    public Caller queuedCaller() {
+        LeaderContext caller = LeaderContext.current();
+        TermWork latest = work;
+        boolean endsChain =
+                caller.wasQueued() && latest != null && Terms.of(latest.term()).drainTimeoutPassed();
+        return caller.worksFor(leaseName) && !caller.isLate() && !endsChain ? Caller.WORK_QUEUE : Caller.QUEUE;
+    }
+
     /**
      * Begins a message if the lease is held. If it returns true, {@link LeaderContext#exit()} must follow.
      *
@@ -222,13 +234,13 @@ public final class Admission {
                 || (whileDraining ? !current.term().isHeld() : current.term().isSurrendering())) {
             return false;
         }
-        beginWork(current, false);
+        beginWork(current, false, false);
         return true;
     }
 
-    private void beginWork(TermWork current, boolean late) {
+    private void beginWork(TermWork current, boolean late, boolean queued) {
         onWork.forEach(listener -> listener.accept(current.term()));
-        LeaderContext.enter(current, late);
+        LeaderContext.enter(current, late, queued);
     }
 
     /**

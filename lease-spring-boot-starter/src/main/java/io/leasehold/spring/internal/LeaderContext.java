@@ -17,8 +17,13 @@ public final class LeaderContext {
      * A message or a {@code @LeaderOnly} call, and the one that it is nested in.
      *
      * @param late see {@link #isLate()}
+     * @param queued see {@link #wasQueued()}
      */
-    private record Work(TermWork of, boolean late, @Nullable Work outer) {}
+    private record Work(
+            TermWork of,
+            boolean late,
+            boolean queued,
+            @Nullable Work outer) {}
 
     /** @param starting whether it is the handler's {@code begin}, which acknowledges nothing */
     private record OnPartition(Transactions.TermState state, boolean starting) {}
@@ -66,6 +71,11 @@ public final class LeaderContext {
         return work != null && work.late;
     }
 
+    /** Whether this is an {@code @Async} call, or is nested in one. */
+    public boolean wasQueued() {
+        return work != null && work.queued;
+    }
+
     /** The term of the current message or {@code @LeaderOnly} call. */
     public @Nullable Lease admittedTerm() {
         return work == null ? null : work.of.term();
@@ -104,8 +114,8 @@ public final class LeaderContext {
     }
 
     /** Begins a message or a call. {@link #exit()} must follow on the same thread. */
-    static void enter(TermWork of, boolean late) {
-        setWork(new Work(of, late, current().work));
+    static void enter(TermWork of, boolean late, boolean queued) {
+        setWork(new Work(of, late, queued || current().wasQueued(), current().work));
     }
 
     public static void exit() {

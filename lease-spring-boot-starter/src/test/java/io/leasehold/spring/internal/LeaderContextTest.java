@@ -43,8 +43,8 @@ class LeaderContextTest {
     void theEndOfANestedCallRestoresTheOuterWork() {
         Transactions.TermState partition = (Transactions.TermState) term.state();
         LeaderContext.runOnPartition(partition, () -> {
-            LeaderContext.enter(new TermWork(term), false);
-            LeaderContext.enter(new TermWork(term), false);
+            LeaderContext.enter(new TermWork(term), false, false);
+            LeaderContext.enter(new TermWork(term), false, false);
             LeaderContext.exit();
             assertThat(LeaderContext.current().admittedTerm()).isSameAs(term);
 
@@ -59,7 +59,7 @@ class LeaderContextTest {
     void onlyAdmittedWorkIsPropagatedToAnotherThread() {
         CompletableFuture<LeaderContext> seen = new CompletableFuture<>();
         LeaderContext.runPreparation(term, () -> {
-            LeaderContext.enter(new TermWork(term), false);
+            LeaderContext.enter(new TermWork(term), false, false);
             new Thread(LeaderContext.propagate(() -> seen.complete(LeaderContext.current()))).start();
             LeaderContext.exit();
         });

@@ -88,8 +88,7 @@ public final class LeaderOnlyAdvice {
 
     /** Runs before {@code @Async}. The calling work may be acknowledged before the call begins. */
     private @Nullable Object queue(MethodInvocation invocation) throws Throwable {
-        LeaderContext caller = LeaderContext.current();
-        if (!caller.isAtWork() || !(invocation instanceof ProxyMethodInvocation call)) {
+        if (!LeaderContext.current().isAtWork() || !(invocation instanceof ProxyMethodInvocation call)) {
             return invocation.proceed();
         }
         LeaderOnlyMethod annotated = methodOf(invocation);
@@ -98,8 +97,7 @@ public final class LeaderOnlyAdvice {
         if (dequeue == null) {
             throw notHeld(annotated);
         }
-        boolean isOwn = caller.worksFor(admission.leaseName()) && !caller.isLate();
-        call.setUserAttribute(QUEUED, new Queued(isOwn ? Caller.WORK : Caller.QUEUE, dequeue));
+        call.setUserAttribute(QUEUED, new Queued(admission.queuedCaller(), dequeue));
         try {
             return call.proceed();
         } catch (Throwable rejected) {
@@ -140,9 +138,7 @@ public final class LeaderOnlyAdvice {
                 queued.dequeue.run();
             }
         }
-        if (caller == Caller.WORK
-                || caller == Caller.QUEUE
-                || LeaderContext.current().isAtWork()) {
+        if (caller == Caller.WORK || queued != null || LeaderContext.current().isAtWork()) {
             throw notHeld(annotated);
         }
         admission.countSkippedCall();
