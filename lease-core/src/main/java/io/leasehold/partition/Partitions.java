@@ -3,6 +3,7 @@ package io.leasehold.partition;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseConfigurationException;
@@ -36,6 +37,11 @@ public final class Partitions implements AutoCloseable {
     private static final int MOST = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    static {
+        Terms.accessPartitionsWith(partitions ->
+                ((Partitions) partitions).renewals.leases().stream().flatMap(lease -> lease.current().stream()));
+    }
 
     /**
      * The work. For each partition the calls come in strict pairs, one at a time; those for different partitions come on

@@ -26,8 +26,8 @@ import org.springframework.core.Ordered;
  * again. Thread-safe.
  *
  * <p>It begins to stop when the context begins to close. Its phase makes the context wait for it before clients and connection
- * factories are closed. {@code spring.lifecycle.timeout-per-shutdown-phase} limits that wait. If the limit is too short, the
- * lease may not be released, and another process takes over after the ttl.
+ * factories are closed. {@code spring.lifecycle.timeout-per-shutdown-phase} limits that wait. The lease is renewed for as long as
+ * the context waits. If the work takes longer, the lease isn't released, and another process takes over after the ttl.
  *
  * <p>The result of {@link #holdingBack} has to be a bean of the same context. It finds the containers that follow the lease.
  */

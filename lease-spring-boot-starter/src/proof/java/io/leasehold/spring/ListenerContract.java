@@ -162,7 +162,11 @@ abstract class ListenerContract {
     @Test
     void aListenerThatHangsLeavesTheLeaseToRunOut(CapturedOutput output) {
         workOutlivesItsTerm = true;
-        ListeningReplica first = start((lease, text) -> waitFor(proceed), "lease.ttl=5s", "lease.drain-timeout=500ms");
+        ListeningReplica first = start(
+                (lease, text) -> waitFor(proceed),
+                "lease.ttl=5s",
+                "lease.drain-timeout=500ms",
+                "lease.step-down-timeout=500ms");
         // From here on, the outcome is the same if a pause ends the term before the step-down does.
         beginOneMore(first);
         Path term = termOf(first);

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.SmartLifecycle;
@@ -380,7 +379,7 @@ public class LeaderLifecycleTest {
     }
 
     @Test
-    void aListenerOfTheEventThatHangsIsToldOfWhenTheDrainTimeoutHasPassed(CapturedOutput output) {
+    void aListenerOfTheEventThatHangsIsToldOfWhenTheStepDownTimeoutHasPassed(CapturedOutput output) {
         CountDownLatch hang = new CountDownLatch(1);
         try (Replica replica = Replica.start(
                 store,
@@ -467,24 +466,6 @@ public class LeaderLifecycleTest {
             child.close();
             await().during(Duration.ofMillis(300)).until(replica.lease()::isHeld);
         }
-    }
-
-    @Test
-    void aDrainTimeoutBeyondTheShutdownPhaseIsWarnedOfOnce(CapturedOutput output) {
-        try (Replica replica = Replica.start(
-                store,
-                context -> TestPropertyValues.of("spring.lifecycle.timeout-per-shutdown-phase=500ms")
-                        .applyTo(context))) {
-            replica.context().stop();
-            replica.context().start();
-        }
-        assertThat(output.getAll().split("the context waits only PT0.5S", -1)).hasSize(2);
-    }
-
-    @Test
-    void aTimeoutThatFitsIsNotWarnedOf(CapturedOutput output) {
-        Replica.start(store).close();
-        assertThat(output).doesNotContain("timeout-per-shutdown-phase");
     }
 
     private boolean released() {

@@ -35,9 +35,10 @@ public record Replica(ConfigurableApplicationContext context, LeaderLease lease,
         "lease.name=orders", "lease.ttl=1h", "lease.renew-interval=150ms", "lease.drain-timeout=25s",
     };
 
-    /** For a test that waits for the drain timeout. */
+    /** For a test that waits until a stop is overdue. */
     public static void shortDrain(ConfigurableApplicationContext context) {
-        TestPropertyValues.of("lease.drain-timeout=300ms").applyTo(context);
+        TestPropertyValues.of("lease.drain-timeout=300ms", "lease.step-down-timeout=300ms")
+                .applyTo(context);
     }
 
     /** Keeps an instance from taking back a lease that it has offered, however slow the standby is. */

@@ -6,12 +6,13 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
+import io.leasehold.spring.internal.ShutdownRenewals;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.springframework.context.ApplicationContext;
 
 /** The instances behind partitions. Each tells the others how it stands to each lease, in a line with tabs. */
 final class KnownInstances extends PartitionsLifecycle implements LeaseInstances {
@@ -19,8 +20,8 @@ final class KnownInstances extends PartitionsLifecycle implements LeaseInstances
 
     private final List<LeaderLease> leases;
 
-    KnownInstances(Partitions partitions, List<LeaderLease> leases) {
-        super(partitions);
+    KnownInstances(Partitions partitions, List<LeaderLease> leases, ApplicationContext context) {
+        super(partitions, context);
         this.leases = leases;
         partitions.tellOthers(() -> own().collect(Collectors.joining("\n")));
     }
@@ -31,14 +32,11 @@ final class KnownInstances extends PartitionsLifecycle implements LeaseInstances
         return leases.size() == 1 ? LeaderLifecycle.PHASE : super.getPhase();
     }
 
+    /** The leases step down when their partitions stop, which is long before their own phase. */
     @Override
     public void stop(Runnable callback) {
-        if (leases.size() == 1) {
-            CompletableFuture<Void> unused =
-                    CompletableFuture.runAsync(this::stop).thenRun(callback);
-        } else {
-            super.stop(callback);
-        }
+        leases.stream().flatMap(ShutdownRenewals::termOf).forEach(renewals::lengthen);
+        super.stop(callback);
     }
 
     private Stream<String> own() {

@@ -30,7 +30,10 @@ import org.springframework.boot.convert.DurationUnit;
  * @param ttl How long the lease is valid without a renewal, and how long a standby waits before it takes over. Defaults to
  *     30s.
  * @param renewInterval Time between two renewals. Defaults to a sixth of the ttl.
- * @param drainTimeout How long listeners may take to stop before the lease expires. Defaults to a third of the ttl.
+ * @param drainTimeout How long before the end of its term a leader that can't renew begins to stop its work. Defaults to a third
+ *     of the ttl.
+ * @param stepDownTimeout How long a leader that steps down keeps renewing while it waits for its work. At least the drain timeout.
+ *     Defaults to ten times the ttl.
  * @param retryDelay Delay before a failed read or write of the lease is retried. Defaults to a tenth of the renew interval,
  *     between 50ms and 1s.
  * @param maxClockSkew Largest difference between the clocks of two instances. Only used when a new process finds an expired
@@ -64,6 +67,7 @@ record LeaseProperties(
         @DurationUnit(ChronoUnit.NANOS) @Nullable Duration ttl,
         @DurationUnit(ChronoUnit.NANOS) @Nullable Duration renewInterval,
         @DurationUnit(ChronoUnit.NANOS) @Nullable Duration drainTimeout,
+        @DurationUnit(ChronoUnit.NANOS) @Nullable Duration stepDownTimeout,
         @DurationUnit(ChronoUnit.NANOS) @Nullable Duration retryDelay,
         @DurationUnit(ChronoUnit.NANOS) @Nullable Duration maxClockSkew,
         @DefaultValue List<String> listeners,
@@ -168,7 +172,8 @@ record LeaseProperties(
      * @param state the state that this lease fences
      * @param ttl How long this lease is valid without a renewal.
      * @param renewInterval Time between two renewals of this lease.
-     * @param drainTimeout How long listeners may take to stop before this lease expires.
+     * @param drainTimeout How long before the end of its term a leader that can't renew this lease begins to stop its work.
+     * @param stepDownTimeout How long a leader that steps down keeps renewing this lease while it waits for its work.
      * @param retryDelay Delay before a failed read or write of this lease is retried.
      * @param maxClockSkew Largest difference between the clocks of two instances, for this lease.
      * @param listeners Listener ids and bean names of the containers that run on the leader of this lease only.
@@ -188,6 +193,7 @@ record LeaseProperties(
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration ttl,
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration renewInterval,
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration drainTimeout,
+            @DurationUnit(ChronoUnit.NANOS) @Nullable Duration stepDownTimeout,
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration retryDelay,
             @DurationUnit(ChronoUnit.NANOS) @Nullable Duration maxClockSkew,
             @Nullable List<String> listeners,

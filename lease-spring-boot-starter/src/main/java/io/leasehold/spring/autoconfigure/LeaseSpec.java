@@ -54,6 +54,7 @@ record LeaseSpec(
                     .ttl(said(Named::ttl, properties.ttl()))
                     .renewInterval(said(Named::renewInterval, properties.renewInterval()))
                     .drainTimeout(said(Named::drainTimeout, properties.drainTimeout()))
+                    .stepDownTimeout(said(Named::stepDownTimeout, properties.stepDownTimeout()))
                     .retryDelay(retryDelay())
                     .maxClockSkew(said(Named::maxClockSkew, properties.maxClockSkew()))
                     .build();

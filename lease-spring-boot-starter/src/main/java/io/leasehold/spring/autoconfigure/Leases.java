@@ -7,6 +7,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.internal.PartitionWork;
+import io.leasehold.spring.internal.ShutdownRenewals;
 import io.leasehold.spring.internal.stream.StreamLease;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
@@ -26,7 +27,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 
 /** Makes the beans of each lease, by its name in {@code lease.leases}; the name is empty if none is set there. */
@@ -37,8 +37,6 @@ final class Leases {
     private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
     /** What follows the name of a partitioned lease in that of the first lease behind it. */
     private static final String FIRST = "-0";
-
-    private static final Duration DEFAULT_PHASE_TIMEOUT = Duration.ofSeconds(30);
 
     private final LeaseProperties properties;
     private final LeaseStores stores;
@@ -87,9 +85,7 @@ final class Leases {
         LeaseSpec spec = spec(name);
         context.getBeanProvider(Transactions.class).ifAvailable(lease::joinTransactions);
         crashDetection().accept(lease);
-        Duration phaseTimeout = Binder.get(context.getEnvironment())
-                .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
-                .orElse(DEFAULT_PHASE_TIMEOUT);
+        Duration phaseTimeout = ShutdownRenewals.phaseTimeout(context);
         LeaderLifecycle lifecycle =
                 new LeaderLifecycle(lease, spec.listeners(), spec.startAttempts(), context, phaseTimeout);
         lifecycle.setOnListenerStop(spec.onListenerStop());
@@ -141,7 +137,7 @@ final class Leases {
         Partitions.Handler handler = shared.size() == 1 ? new Partitions.Handler() {} : new LeaseSpread(shared);
         Partitions partitions = partitions(settings, shared.size(), first, handler);
         partitions.useAsHint();
-        return new KnownInstances(partitions, shared);
+        return new KnownInstances(partitions, shared, context);
     }
 
     private Partitions.Stores stores(LeaseSettings settings) {
@@ -222,7 +218,7 @@ final class Leases {
     }
 
     PartitionsLifecycle partitionsLifecycle(Partitions partitions) {
-        return new PartitionsLifecycle(partitions);
+        return new PartitionsLifecycle(partitions, context);
     }
 
     private void requireNoListeners(String partitioned) {

@@ -1,31 +1,82 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.internal.term.Terms;
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.ShutdownRenewals;
+import java.util.concurrent.CompletableFuture;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ApplicationContextEvent;
 
 /** Starts to work on partitions after everything else in the context, and stops before it. */
-class PartitionsLifecycle implements SmartLifecycle {
+class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<ApplicationContextEvent> {
     final Partitions partitions;
+    final ShutdownRenewals renewals;
+    private final LeaseRuntime runtime;
+    private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
     private volatile boolean running;
 
-    PartitionsLifecycle(Partitions partitions) {
+    PartitionsLifecycle(Partitions partitions, ApplicationContext context) {
         this.partitions = partitions;
+        this.runtime = LeaseRuntime.of(context);
+        this.renewals = new ShutdownRenewals(
+                context, ShutdownRenewals.phaseTimeout(context), () -> Terms.ofPartitions(partitions), () -> closed);
     }
 
     @Override
     public void start() {
+        if (!closed.isDone()) {
+            // The context has stopped waiting for the last stop, which then returns within a ttl.
+            renewals.end();
+            closed.join();
+        }
         partitions.start();
         running = true;
     }
 
     @Override
     public void stop() {
-        partitions.close();
-        running = false;
+        stop(() -> {});
+        closed.join();
+    }
+
+    /** Doesn't block, so that the timeout of the phase applies. */
+    @Override
+    public void stop(Runnable callback) {
+        if (running) {
+            running = false;
+            CompletableFuture<Void> done = new CompletableFuture<>();
+            closed = done;
+            renewals.begin();
+            if (!runtime.tryRun(() -> close(done))) {
+                close(done);
+            }
+        }
+        CompletableFuture<Void> unused = closed.thenRun(callback);
+    }
+
+    private void close(CompletableFuture<Void> done) {
+        try {
+            partitions.close();
+        } finally {
+            done.complete(null);
+        }
     }
 
     @Override
     public boolean isRunning() {
         return running;
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationContextEvent event) {
+        renewals.onContextEvent(event);
+    }
+
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
     }
 }

@@ -121,9 +121,9 @@ final class StoringProcesses implements AutoCloseable {
     void awaitSuccessor(long epoch) throws Exception {
         long untilNs = System.nanoTime() + PATIENCE.toNanos();
         while (leaderOrNobody()[1] <= epoch) {
-            assertThat(processes).as(() -> log()).anyMatch(Process::isAlive);
+            assertThat(processes).as(() -> log(0)).anyMatch(Process::isAlive);
             assertThat(System.nanoTime() - untilNs)
-                    .as(() -> "nobody led after epoch " + epoch + ": " + log())
+                    .as(() -> "nobody led after epoch " + epoch + ": " + log(0))
                     .isNegative();
             Thread.sleep(POLL_MS);
         }
@@ -153,6 +153,12 @@ final class StoringProcesses implements AutoCloseable {
         long[] leader = awaitLeader();
         processes.get((int) leader[0]).destroyForcibly().waitFor();
         awaitSuccessor(leader[1]);
+    }
+
+    /** Sends SIGTERM, and waits until the process has ended. */
+    void terminate(int number) throws Exception {
+        signal("TERM", processes.get(number));
+        processes.get(number).waitFor();
     }
 
     void freeze() throws Exception {
@@ -204,9 +210,9 @@ final class StoringProcesses implements AutoCloseable {
                 .collect(Collectors.joining(File.pathSeparator));
     }
 
-    private String log() {
+    String log(int number) {
         try {
-            return Files.readString(directory.resolve(name + "-0.log"));
+            return Files.readString(directory.resolve(name + "-" + number + ".log"));
         } catch (IOException e) {
             return e.toString();
         }

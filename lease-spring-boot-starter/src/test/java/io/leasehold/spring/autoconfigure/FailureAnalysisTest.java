@@ -46,6 +46,8 @@ class FailureAnalysisTest {
         "lease.renew-interval, 16s",
         "lease.drain-timeout, -1s",
         "lease.drain-timeout, 10",
+        "lease.step-down-timeout, 9s",
+        "lease.step-down-timeout, 300",
         "lease.retry-delay, 0s",
         "lease.retry-delay, 6s",
         "lease.max-clock-skew, -1s",

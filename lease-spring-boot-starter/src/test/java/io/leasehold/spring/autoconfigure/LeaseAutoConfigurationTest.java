@@ -70,6 +70,7 @@ class LeaseAutoConfigurationTest {
                         "lease.ttl=20s",
                         "lease.renew-interval=PT2S",
                         "lease.drain-timeout=4s",
+                        "lease.step-down-timeout=7m",
                         "lease.retry-delay=300ms",
                         "lease.max-clock-skew=2m",
                         "lease.state.path=" + directory.resolve("elsewhere"))
@@ -84,7 +85,8 @@ class LeaseAutoConfigurationTest {
                                     Duration.ofSeconds(2),
                                     Duration.ofSeconds(4),
                                     Duration.ofMillis(300),
-                                    Duration.ofMinutes(2)));
+                                    Duration.ofMinutes(2),
+                                    Duration.ofMinutes(7)));
                     assertThat(lease.status().holder()).startsWith("replica-a-");
                     await().until(lease::isHeld);
                     assertThat(directory.resolve("elsewhere")).isDirectory();

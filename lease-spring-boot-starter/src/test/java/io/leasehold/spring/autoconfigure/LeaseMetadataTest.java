@@ -55,7 +55,7 @@ class LeaseMetadataTest {
     void everyDurationIsOne() {
         assertThat(properties)
                 .filteredOn(property -> name(property).matches(".*(ttl|interval|timeout|delay|skew)"))
-                .hasSize(7)
+                .hasSize(8)
                 .allSatisfy(property -> assertThat(property).containsEntry("type", "java.time.Duration"));
     }
 

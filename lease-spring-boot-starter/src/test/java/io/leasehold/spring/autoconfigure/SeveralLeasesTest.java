@@ -137,6 +137,8 @@ class SeveralLeasesTest {
                         "lease.leases.orders.renew-interval=1s",
                         "lease.leases.orders.file.path=" + directory.resolve("elsewhere"),
                         "lease.leases.invoices.holder-id=other",
+                        "lease.step-down-timeout=2h",
+                        "lease.leases.invoices.step-down-timeout=4s",
                         "lease.leases.invoices.drain-timeout=3s")
                 .run(context -> {
                     LeaseSettings orders = lease(context, "orders").settings();
@@ -148,6 +150,8 @@ class SeveralLeasesTest {
                     assertThat(invoices.holderPrefix()).isEqualTo("other");
                     assertThat(invoices.renewInterval()).isEqualTo(Duration.ofSeconds(2));
                     assertThat(invoices.drainTimeout()).isEqualTo(Duration.ofSeconds(3));
+                    assertThat(invoices.stepDownTimeout()).isEqualTo(Duration.ofSeconds(4));
+                    assertThat(orders.stepDownTimeout()).isEqualTo(Duration.ofHours(2));
                     assertThat(directory.resolve("elsewhere")).isDirectory();
                     assertThat(directory.resolve("invoices")).isDirectory();
                 });

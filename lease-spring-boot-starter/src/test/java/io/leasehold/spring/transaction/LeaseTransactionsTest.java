@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.LeaseCounts.CommitOutcome;
 import io.leasehold.NotHolderException;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.spring.LeaderLifecycle;
@@ -554,6 +555,7 @@ class LeaseTransactionsTest {
                             .executeWithoutResult(begun -> leader.state().commit("last", "1")))
                     .isInstanceOf(StateStoreException.class);
             assertThat(lease.status().stateFailure()).contains("The last commit failed");
+            assertThat(lease.counts().commits()).containsEntry(CommitOutcome.UNKNOWN, 1L);
 
             leader.jdbc().execute("alter table away rename to lease_state");
             leader.transaction().executeWithoutResult(begun -> leader.state().commit("last", "1"));

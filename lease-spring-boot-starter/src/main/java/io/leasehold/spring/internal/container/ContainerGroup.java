@@ -258,7 +258,7 @@ public final class ContainerGroup {
         admission.awaitCalls(lease.settings().drainTimeout().dividedBy(2));
     }
 
-    /** Warns once if the drain timeout has passed. Doesn't call the containers, which might block. */
+    /** Warns once if the stop is overdue. Doesn't call the containers, which might block. */
     void warnIfOverdue(Lease ended) {
         if (progress.becomesOverdue(ended)) {
             LOG.warn(

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.LeaseRuntime;
 import java.time.Duration;
@@ -23,9 +24,11 @@ final class GroupProgress {
         sinceNs = runtime.nowNs();
     }
 
-    /** Returns true once for each stop that exceeds the drain timeout. */
+    /** Returns true once for each stop that the lease is no longer renewed for. After its term, a stop gets the drain timeout. */
     synchronized boolean becomesOverdue(Lease ended) {
-        boolean passed = drainTimeout.isZero() ? !ended.isHeld() : runtime.nowNs() - sinceNs > drainTimeout.toNanos();
+        boolean passed = ended.isHeld()
+                ? Terms.of(ended).drainLimitPassed()
+                : runtime.nowNs() - sinceNs >= drainTimeout.toNanos();
         if (stage != Stage.STOPPING || !passed) {
             return false;
         }

@@ -9,6 +9,7 @@ import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.ShutdownRenewals;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +34,7 @@ public final class ManagedLease {
     private final ContainerGroup group;
     private final ApplicationContext context;
     private final LeadershipEvents events;
-    private final Duration phaseTimeout;
+    private final ShutdownRenewals renewals;
 
     private volatile ListenerStopPolicy onListenerStop = ListenerStopPolicy.WARN;
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
@@ -41,7 +42,6 @@ public final class ManagedLease {
     private boolean closing;
     private boolean reopenAfterClose;
     private boolean contending;
-    private boolean warned;
     private long acquiredNs;
 
     public ManagedLease(
@@ -56,7 +56,7 @@ public final class ManagedLease {
         this.group = new ContainerGroup(lease, startAttempts, runtime);
         this.context = context;
         this.events = new LeadershipEvents(context);
-        this.phaseTimeout = phaseTimeout;
+        this.renewals = new ShutdownRenewals(context, phaseTimeout, () -> ShutdownRenewals.termOf(lease), () -> closed);
     }
 
     public LeaderLease lease() {
@@ -99,7 +99,6 @@ public final class ManagedLease {
     }
 
     private synchronized void reopen() {
-        warnOfShortPhase();
         contending = false;
         closing = false;
         reopenAfterClose = false;
@@ -120,6 +119,7 @@ public final class ManagedLease {
     }
 
     public void onContextEvent(ApplicationContextEvent event) {
+        renewals.onContextEvent(event);
         if (event.getApplicationContext().equals(context) && isStart(event)) {
             group.admission().markApplicationStarted();
             // A context that restarts starts every container, even those that were held back.
@@ -204,6 +204,7 @@ public final class ManagedLease {
             closing = true;
         }
         try {
+            renewals.begin();
             workers.execute(() -> close(done));
         } catch (RuntimeException | Error e) {
             close(done);
@@ -248,18 +249,5 @@ public final class ManagedLease {
         }
         group.offerIfDue();
         group.admission().jobs().writeRecordsOn(runtime.workers());
-    }
-
-    private void warnOfShortPhase() {
-        Duration drain = lease.settings().drainTimeout();
-        if (!warned && drain.compareTo(phaseTimeout) > 0) {
-            warned = true;
-            LOG.warn(
-                    "Lease {}: the drain timeout is {}, but the context waits only {} for a phase to stop; lengthen"
-                            + " spring.lifecycle.timeout-per-shutdown-phase, or the lease may not be released at shutdown",
-                    name(),
-                    drain,
-                    phaseTimeout);
-        }
     }
 }
