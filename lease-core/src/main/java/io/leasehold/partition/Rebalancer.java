@@ -128,7 +128,7 @@ final class Rebalancer implements MemberLease.Listener {
             writer.announce(planner.plan(poll.view(), instances, self, usesRecords));
             poll.attempt(writer::commit);
         }
-        planner.planStoppedEarly(instances.all(), poll.member.id());
+        planner.planStoppedEarly(instances.all(), poll.member.id(), self);
         // 5. Start and stop the work, and transfer the partitions that have stopped.
         restartForReplacements(poll, instances);
         runner.all().forEach(runner::reconcile);

@@ -190,10 +190,17 @@ final class TransferPlanner {
         return receivers;
     }
 
-    /** Spreads the stopped partitions of a term whose other work doesn't stop over the other instances. */
-    void planStoppedEarly(Collection<Instance> instances, String ownId) {
+    /**
+     * Spreads the stopped partitions of a term whose other work doesn't stop over the instances.
+     *
+     * @param self this instance in a later term; null if it has none
+     */
+    void planStoppedEarly(Collection<Instance> instances, String ownId, @Nullable Instance self) {
         List<Instance> others = new ArrayList<>(instances);
         others.removeIf(other -> !other.steady() || other.id().equals(ownId));
+        if (others.isEmpty() && self != null) {
+            others.add(self);
+        }
         List<OwnedPartition> stoppedEarly = others.isEmpty() ? List.of() : runner.stoppedEarly();
         for (int i = 0; i < stoppedEarly.size(); i++) {
             stoppedEarly.get(i).transferTo(others.get(i % others.size()).lease());

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.ManualTime;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.Workers;
@@ -53,6 +54,7 @@ class PartitionsTest {
             partitions = new Partitions(
                     LeaseSettings.builder("feeds")
                             .ttl(ttl)
+                            .stepDownTimeout(ttl.dividedBy(3))
                             .renewInterval(Duration.ofMillis(100))
                             .build(),
                     COUNT,
@@ -176,6 +178,26 @@ class PartitionsTest {
         answer.complete(true);
         action.join();
         time.advanceUntil(SHORT.dividedBy(50), () -> instance.partitions.held().size() == COUNT);
+    }
+
+    @Test
+    void aLoneInstanceResumesItsOtherPartitionsWhileOneActionDelaysTheEndOfItsTerm() {
+        Instance instance = new Instance(Duration.ofHours(1));
+        List<LeaderLease> leases = new CopyOnWriteArrayList<>();
+        instance.partitions.prepareLeases(leases::add);
+        instance.start().awaitHeld(COUNT);
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        Workers.SHARED.execute(() -> instance.partitions.forEach(partition -> answer.join()));
+        await().until(() -> answer.getNumberOfDependents() > 0);
+        try {
+            leases.forEach(LeaderLease::stepDown);
+
+            instance.awaitHeld(COUNT - 1);
+
+            assertThat(leases).anyMatch(lease -> lease.status().phase() == Phase.DRAINING);
+        } finally {
+            answer.complete(true);
+        }
     }
 
     @Test
