@@ -14,6 +14,8 @@ import io.leasehold.sample.salesforce.PubSubApi.ReplayPreset;
 import io.leasehold.spring.LeaderStream;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Profile;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -22,6 +24,8 @@ import org.springframework.stereotype.Component;
 /**
  * Stores the events of one Salesforce topic. The topic gives every event to every subscriber, so only the leader subscribes. The
  * position is a replay id in Base64, and is committed in the same transaction as a batch of events.
+ *
+ * <p>Each redelivery counts against the org's daily allocation, so the events of a failed batch are requested one at a time.
  */
 @Component("salesforce")
 @Profile("salesforce")
@@ -38,6 +42,9 @@ class SalesforceSubscriber implements LeaderStream {
 
     private final SalesforceProperties salesforce;
     private final JdbcClient jdbc;
+
+    /** How many events of a failed batch this instance has yet to commit. It outlives readings and terms. */
+    private final AtomicInteger suspects = new AtomicInteger();
 
     SalesforceSubscriber(SalesforceProperties salesforce, JdbcClient jdbc) {
         this.salesforce = salesforce;
@@ -74,12 +81,15 @@ class SalesforceSubscriber implements LeaderStream {
     private void receive(Reading reading, BlockingClientCall<FetchRequest, FetchResponse> call, FetchRequest first)
             throws InterruptedException, StatusException {
         call.write(first);
+        int requested = first.count();
         for (FetchResponse response = call.read(); response != null; response = call.read()) {
             List<Event> events = response.events();
             if (!events.isEmpty()) {
-                reading.handle(base64(events.get(events.size() - 1).replayId()), () -> events.forEach(this::store));
+                commit(reading, events);
                 // Replaces only what has committed, so requested and unhandled events never exceed the window.
-                call.write(first.more(events.size()));
+                int pending = requested - events.size();
+                requested = window();
+                call.write(first.more(requested - pending));
             } else if (response.latestReplayId().isEmpty()) {
                 reading.keepAlive();
             } else {
@@ -87,6 +97,23 @@ class SalesforceSubscriber implements LeaderStream {
                 reading.keepAlive(base64(response.latestReplayId()));
             }
         }
+    }
+
+    private void commit(Reading reading, List<Event> events) {
+        try {
+            reading.handle(base64(events.get(events.size() - 1).replayId()), () -> events.forEach(this::store));
+            suspects.updateAndGet(left -> Math.max(0, left - events.size()));
+        } catch (RuntimeException failure) {
+            // A hand-over cancels a batch that isn't at fault.
+            if (!(failure instanceof CancellationException)) {
+                suspects.accumulateAndGet(events.size(), Math::max);
+            }
+            throw failure;
+        }
+    }
+
+    private int window() {
+        return suspects.get() > 0 ? 1 : WINDOW;
     }
 
     private void store(Event event) {
@@ -108,7 +135,7 @@ class SalesforceSubscriber implements LeaderStream {
     }
 
     private FetchRequest request(ReplayPreset preset, ByteString replayId) {
-        return new FetchRequest(salesforce.topic(), preset, replayId, WINDOW);
+        return new FetchRequest(salesforce.topic(), preset, replayId, window());
     }
 
     private static String base64(ByteString replayId) {

@@ -39,6 +39,7 @@ final class FakeSalesforce implements AutoCloseable {
     private final Server server;
     private final List<Subscription> open = new ArrayList<>();
     private final List<String> starts = new ArrayList<>();
+    private final List<List<Integer>> batches = new ArrayList<>();
     private final List<String> violations = new ArrayList<>();
     private final Queue<Refusal> refusals = new ArrayDeque<>();
     private IntSupplier committed = () -> Integer.MAX_VALUE;
@@ -145,6 +146,11 @@ final class FakeSalesforce implements AutoCloseable {
         return List.copyOf(starts);
     }
 
+    /** For each call, the sizes of the batches that it was sent. */
+    synchronized List<List<Integer>> batches() {
+        return batches.stream().map(List::copyOf).toList();
+    }
+
     synchronized List<String> violations() {
         return List.copyOf(violations);
     }
@@ -165,6 +171,7 @@ final class FakeSalesforce implements AutoCloseable {
     private final class Subscription extends ServerCall.Listener<DynamicMessage> {
         private final ServerCall<DynamicMessage, DynamicMessage> call;
         private final Metadata headers;
+        private final List<Integer> sent = new ArrayList<>();
         private boolean begun;
         private boolean ended;
         private int last;
@@ -223,6 +230,7 @@ final class FakeSalesforce implements AutoCloseable {
             };
             boolean custom = preset.equals("CUSTOM");
             starts.add(custom ? "CUSTOM " + last : preset);
+            batches.add(sent);
             Refusal refusal = refusals.poll();
             if (custom && last <= expired) {
                 end(Status.INVALID_ARGUMENT, CORRUPTED);
@@ -241,6 +249,7 @@ final class FakeSalesforce implements AutoCloseable {
                         .toList();
                 last += size;
                 pending -= size;
+                sent.add(size);
                 // Ahead of the batch during a backlog, so a client that resumes from it loses events.
                 send(events, replayId(published));
             }

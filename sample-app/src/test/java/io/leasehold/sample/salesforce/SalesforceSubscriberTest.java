@@ -12,6 +12,7 @@ import io.leasehold.sample.SampleApplication;
 import io.leasehold.state.LeaderState;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -160,19 +161,53 @@ class SalesforceSubscriberTest {
 
     @Test
     void anEventThatFailsRollsBackItsBatchAndIsNotSkipped() {
-        salesforce.publish(1);
-        ConfigurableApplicationContext leader = start();
-        awaitPosition(leader, 1);
-        jdbc.sql("alter table salesforce_events add constraint poison check (event_id <> 'event 3')")
-                .update();
+        ConfigurableApplicationContext leader = startWithABacklogThatFailsAtEvent3();
 
-        salesforce.publish(50);
-        await(() -> salesforce.starts().size() > 1);
-        assertThat(stored()).containsExactly("event 1");
+        await(() -> salesforce.starts().size() > 2);
+        assertThat(stored()).isEqualTo(ids(1, 2));
 
-        jdbc.sql("alter table salesforce_events drop constraint poison").update();
-        awaitPosition(leader, 51);
-        assertThat(stored()).isEqualTo(ids(1, 51));
+        repairEvent3();
+        awaitPosition(leader, 201);
+        assertThat(stored()).isEqualTo(ids(1, 201));
+    }
+
+    @Test
+    void anEventThatKeepsFailingCostsOneDeliveryForEachAttempt() {
+        startWithABacklogThatFailsAtEvent3();
+
+        await(() -> salesforce.starts().size() >= 5);
+
+        // The second call commits event 2, and fails at event 3.
+        assertThat(salesforce.batches().subList(1, 5))
+                .containsExactly(List.of(1, 1), List.of(1), List.of(1), List.of(1));
+    }
+
+    @Test
+    void theWindowIsFullAgainAfterTheEventsOfTheFailedBatch() {
+        ConfigurableApplicationContext leader = startWithABacklogThatFailsAtEvent3();
+        await(() -> salesforce.starts().size() > 2);
+
+        repairEvent3();
+        awaitPosition(leader, 201);
+
+        // The failed batch had the events 2 to 31. The fake divides a window into batches of 30.
+        List<List<Integer>> calls = salesforce.batches();
+        List<Integer> last = calls.get(calls.size() - 1);
+        assertThat(last).startsWith(Collections.nCopies(29, 1).toArray(Integer[]::new));
+        assertThat(last.subList(29, 33)).containsExactly(30, 30, 30, 10);
+    }
+
+    @Test
+    void anEventThatKeepsFailingCostsOneDeliveryInALaterTermToo() {
+        properties.put("lease.start-attempts", "2");
+        ConfigurableApplicationContext leader = startWithABacklogThatFailsAtEvent3();
+        LeaderLease lease = leader.getBean(LeaderLease.class);
+
+        await(() -> lease.current().filter(term -> term.epoch() > 1).isPresent());
+        int earlier = salesforce.starts().size();
+        await(() -> salesforce.starts().size() > earlier);
+
+        assertThat(salesforce.batches().get(earlier)).containsExactly(1);
     }
 
     @Test
@@ -225,6 +260,20 @@ class SalesforceSubscriberTest {
         properties.remove("salesforce.endpoint");
 
         assertThatThrownBy(this::start).rootCause().hasMessageStartingWith("Set salesforce.endpoint");
+    }
+
+    private ConfigurableApplicationContext startWithABacklogThatFailsAtEvent3() {
+        salesforce.publish(1);
+        ConfigurableApplicationContext leader = start();
+        awaitPosition(leader, 1);
+        jdbc.sql("alter table salesforce_events add constraint poison check (event_id <> 'event 3')")
+                .update();
+        salesforce.publish(200);
+        return leader;
+    }
+
+    private void repairEvent3() {
+        jdbc.sql("alter table salesforce_events drop constraint poison").update();
     }
 
     private ConfigurableApplicationContext start() {
