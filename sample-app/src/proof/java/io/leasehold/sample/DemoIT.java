@@ -43,7 +43,6 @@ class DemoIT {
                         "-jar",
                         System.getProperty("sample.jar"),
                         "demo",
-                        "--calm=1s",
                         "--patience=5m")
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
@@ -71,11 +70,23 @@ class DemoIT {
                 .containsPattern("the claim on disk is still that of [FG], epoch \\d+: ok")
                 .containsPattern("[FG] is alive, reads again, and is back in the election")
                 .doesNotContain("FAILED");
+        assertWorkGoesOn(text);
         assertStartsAreReported(text);
         assertEventsAreInOrder(text);
         try (var left = Files.list(directory)) {
             assertThat(left).containsExactly(output);
         }
+    }
+
+    private static void assertWorkGoesOn(String text) {
+        assertThat(text)
+                .containsPattern("the job has run \\d+ times without the feed, [1-9]\\d+ times in one term: ok")
+                .containsPattern("entries that wait for the feed: [1-9]\\d*: ok")
+                .contains("reading has resumed; entries lost: 0, stored twice: 0: ok")
+                .containsPattern("long runs begun: 1, finished in [AB], epoch \\d+: 1: ok")
+                .contains("runs of the successor before that run's end: 0: ok")
+                .containsSubsequence("the feed is down", "without the feed", "feed is back", "has resumed", "Act 3")
+                .containsSubsequence("has begun a long run", "(SIGTERM)", "the run may end", "first order", "Result");
     }
 
     private static void assertStartsAreReported(String text) {

@@ -18,6 +18,7 @@ final class Acts {
     private final DemoOptions options;
     private final Poller poller;
     private final InstanceClient client;
+    private final WorkChecks work;
     private final List<String> failovers = new ArrayList<>();
 
     /** The leader that was printed last. */
@@ -30,6 +31,7 @@ final class Acts {
         this.terminal = terminal;
         this.options = options;
         this.client = new InstanceClient(processes, options.timeout());
+        this.work = new WorkChecks(processes, database, poller, terminal, options.ttl());
     }
 
     /**
@@ -39,16 +41,16 @@ final class Acts {
      * @return whether all checks passed
      */
     boolean play() throws Exception {
+        work.prepare();
         electFirstLeader();
         runUndisturbed();
-        killLeader();
+        boolean passed = killLeader();
         processes.start(Processes.ON_FILES, "for act 5");
         runUndisturbed();
         freezeLeader();
         runUndisturbed();
-        shutDownLeader();
-        runUndisturbed();
-        boolean passed = countOrders();
+        passed &= shutDownLeader();
+        passed &= countOrders();
 
         FailingReadsAct failingReads = new FailingReadsAct(processes, client, poller, terminal, options.ttl());
         passed &= failingReads.failBriefly();
@@ -69,12 +71,16 @@ final class Acts {
         poller.awaitUp(Processes.REPLICAS);
     }
 
-    private void killLeader() throws Exception {
-        terminal.heading("Act 2: the leader is killed (SIGKILL), and started again");
+    private boolean killLeader() throws Exception {
+        terminal.heading(
+                "Act 2: the leader is killed (SIGKILL). While it starts again, a feed is down and a job goes on");
         Leader leader = database.leader();
         processes.kill(leader.replica());
         awaitFailover(leader, "killed (SIGKILL)");
-        restart(leader.replica());
+        processes.start(List.of(leader.replica()), "again");
+        boolean passed = work.interruptFeed();
+        poller.awaitUp(List.of(leader.replica()));
+        return passed;
     }
 
     private void freezeLeader() throws Exception {
@@ -92,18 +98,23 @@ final class Acts {
         terminal.event(leader + ": reports that it no longer leads");
     }
 
-    private void shutDownLeader() throws Exception {
-        terminal.heading("Act 4: the leader is shut down gracefully");
-        Leader leader = database.leader();
-        processes.stop(leader.replica());
-        awaitFailover(leader, "shut down");
+    private boolean shutDownLeader() throws Exception {
+        terminal.heading("Act 4: the leader is shut down (SIGTERM), and lets a long job finish");
+        Leader leader = work.shutDownDuringALongRun();
+        measureFailover(leader, "shut down");
         poller.awaitExit(leader.replica());
+        return work.checkLongRun(leader);
     }
 
-    /** Prints the fault that was just injected, and measures the time until a successor stores an order. */
+    /** Prints the fault that was just injected, and waits for a successor. */
     private void awaitFailover(Leader old, String fault) throws Exception {
-        long startNs = System.nanoTime();
         terminal.event(old + ": is " + fault);
+        measureFailover(old, fault);
+    }
+
+    /** Measures the time from now until a successor stores an order. */
+    private void measureFailover(Leader old, String fault) throws Exception {
+        long startNs = System.nanoTime();
         Leader successor = awaitLeaderAfter(old, "the standby to take over");
         String time = String.format(Locale.ROOT, "%.2f s", (System.nanoTime() - startNs) / 1e9);
         failovers.add(FAILOVER_ROW.formatted(fault, old, successor, time));
@@ -129,11 +140,6 @@ final class Acts {
         return true;
     }
 
-    private void restart(String name) throws Exception {
-        processes.start(List.of(name), "again");
-        poller.awaitUp(List.of(name));
-    }
-
     private void runUndisturbed() throws Exception {
         poller.pause(options.calm());
         terminal.event("published " + database.published() + ", stored " + database.orders());
@@ -145,7 +151,7 @@ final class Acts {
         poller.await(
                 "all published orders and payments to be stored",
                 () -> database.lost("orders", published) + database.lost("payments", published) == 0);
-        long duplicates = database.ordersTwice();
+        long duplicates = database.twice("orders");
         terminal.heading("Result of acts 1 to 4");
         row("orders published", published);
         row("orders lost", database.lost("orders", published));
@@ -172,7 +178,8 @@ final class Acts {
         processes.kill(killed);
         terminal.event(killed + " is killed (SIGKILL)");
         awaitFeedsEach(6);
-        restart(killed);
+        processes.start(List.of(killed), "again");
+        poller.awaitUp(List.of(killed));
         awaitFeedsEach(4);
         long faulty = database.faultyFeeds();
         terminal.event("feeds with an entry that was lost or read twice: " + faulty);

@@ -69,9 +69,10 @@ final class ChildProcess {
         process.destroyForcibly().onExit().join();
     }
 
-    /** Requests a graceful shutdown by closing the standard input. Does not wait. */
-    void stop() throws IOException {
+    /** Requests a graceful shutdown with SIGTERM. Does not wait. */
+    void stop() {
         state = State.STOPPING;
-        process.getOutputStream().close();
+        // Process.destroy() would also close the standard input, which begins a second shutdown.
+        process.toHandle().destroy();
     }
 }

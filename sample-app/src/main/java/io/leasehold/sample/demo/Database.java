@@ -58,8 +58,9 @@ final class Database implements AutoCloseable {
         return count("from orders where epoch = " + epoch);
     }
 
-    long ordersTwice() throws SQLException {
-        return count("from (select number from orders group by number having count(*) > 1)");
+    /** Counts the numbers that are in a table more than once. */
+    long twice(String table) throws SQLException {
+        return count("from (select number from " + table + " group by number having count(*) > 1)");
     }
 
     /** Counts the published numbers up to {@code upTo} that are missing from a table. */
@@ -87,11 +88,22 @@ final class Database implements AutoCloseable {
                 + " having count(*) <> max(number) or count(distinct number) <> max(number))");
     }
 
-    private long count(String what) throws SQLException {
+    long count(String what) throws SQLException {
+        return number("select count(*) " + what);
+    }
+
+    /** Returns the only value of a query, and 0 for null. */
+    long number(String query) throws SQLException {
         try (Statement statement = connection.createStatement();
-                ResultSet found = statement.executeQuery("select count(*) " + what)) {
+                ResultSet found = statement.executeQuery(query)) {
             found.next();
             return found.getLong(1);
+        }
+    }
+
+    void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
         }
     }
 

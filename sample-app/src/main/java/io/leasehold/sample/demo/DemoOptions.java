@@ -18,7 +18,7 @@ record DemoOptions(Duration ttl, Duration publishEvery, Duration calm, Duration 
             Usage: java -jar sample-app.jar demo [options]
               --ttl=3s               the ttl of the lease
               --publish-every=100ms  the time from one order to the next
-              --calm=3s              the pause between two faults
+              --calm=1s              the pause between two faults
               --patience=120s        the timeout for each expected event
             """;
 
@@ -39,7 +39,7 @@ record DemoOptions(Duration ttl, Duration publishEvery, Duration calm, Duration 
         DemoOptions options = new DemoOptions(
                 take(given, "ttl", Duration.ofSeconds(3)),
                 take(given, "publish-every", Duration.ofMillis(100)),
-                take(given, "calm", Duration.ofSeconds(3)),
+                take(given, "calm", Duration.ofSeconds(1)),
                 take(given, "patience", Duration.ofSeconds(120)));
         if (!given.isEmpty()) {
             throw new IllegalArgumentException("Unknown options: " + given.keySet());

@@ -62,7 +62,7 @@ final class FailingReadsAct {
             return failOneRenewal(attempt + 1);
         }
         long after = client.gauge(instance, UNVERIFIED);
-        return check(
+        return terminal.check(
                 leads && after > before,
                 leader + ": still leads; " + UNVERIFIED + " rose from " + before + " to " + after);
     }
@@ -76,13 +76,13 @@ final class FailingReadsAct {
         terminal.event(old + ": all its reads fail from now on");
 
         poller.await(instance + " to step down", () -> !client.isLeader(instance) || isClaimedByOther(instance));
-        boolean passed = check(
+        boolean passed = terminal.check(
                 !client.isLeader(instance),
                 old + ": has stepped down; " + UNVERIFIED + " is " + client.gauge(instance, UNVERIFIED));
 
         poller.await("the standby to take over", () -> isClaimedByOther(instance));
         Leader successor = awaitLeader();
-        passed &= check(!client.isLeader(instance), successor + ": leads, and " + instance + " does not");
+        passed &= terminal.check(!client.isLeader(instance), successor + ": leads, and " + instance + " does not");
 
         poller.await("the ttl to pass", () -> System.nanoTime() - ttlEndsNs > 0);
         passed &= checkClaimIsKept(successor, instance);
@@ -101,7 +101,7 @@ final class FailingReadsAct {
                 successor.replica() + " to renew twice",
                 () -> !newestClaim().equals(successor)
                         || record(successor.epoch()).path("sequence").asLong() >= 2);
-        return check(
+        return terminal.check(
                 claim(successor.epoch()).equals(successor) && isClaimedByOther(oldLeader),
                 "the claim on disk is still that of " + successor);
     }
@@ -114,11 +114,6 @@ final class FailingReadsAct {
         for (String instance : Processes.ON_FILES) {
             poller.awaitExit(instance);
         }
-    }
-
-    private boolean check(boolean passed, String statement) {
-        terminal.event(statement + (passed ? ": ok" : ": FAILED"));
-        return passed;
     }
 
     private Leader awaitLeader() throws Exception {

@@ -88,8 +88,8 @@ final class Processes {
         return get(name).state() == State.EXITED;
     }
 
-    /** Requests a graceful shutdown. Does not wait. */
-    void stop(String name) throws IOException {
+    /** SIGTERM. Does not wait. */
+    void stop(String name) {
         get(name).stop();
     }
 
@@ -147,6 +147,12 @@ final class Processes {
         command.add("--sample.broker-port=" + port(BACKEND));
         command.add("--sample.database-port=" + port(DATABASE_PORT));
         command.add("--sample.publish-every=" + options.publishEvery().toMillis() + "ms");
+        if (replica) {
+            command.add("--spring.profiles.include=demo-work");
+            // Spring has to wait for the long run of the job, which grows with the ttl.
+            command.add("--spring.lifecycle.timeout-per-shutdown-phase="
+                    + options.ttl().multipliedBy(2).plus(options.timeout()).toMillis() + "ms");
+        }
         if (onFiles) {
             command.add("--lease.file.path=" + directory.lease());
         }

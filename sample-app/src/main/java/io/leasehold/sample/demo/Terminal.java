@@ -31,6 +31,12 @@ final class Terminal {
         plain(String.format(Locale.ROOT, "  %6.1f s  %s", (clockNs.getAsLong() - startNs) / 1e9, text));
     }
 
+    /** Prints a statement with its verdict, and returns the verdict. */
+    boolean check(boolean passed, String statement) {
+        event(statement + (passed ? ": ok" : ": FAILED"));
+        return passed;
+    }
+
     /** Prints a line only if there has been no output for the progress interval. */
     void progress(String text) {
         if (clockNs.getAsLong() - lastOutputNs >= PROGRESS_INTERVAL.toNanos()) {

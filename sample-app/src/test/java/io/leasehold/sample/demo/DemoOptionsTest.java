@@ -14,7 +14,7 @@ class DemoOptionsTest {
     void whatIsNotGivenHasADefault() {
         assertThat(DemoOptions.parse("--ttl=5s", "--publish-every=20ms"))
                 .isEqualTo(new DemoOptions(
-                        Duration.ofSeconds(5), Duration.ofMillis(20), Duration.ofSeconds(3), Duration.ofSeconds(120)));
+                        Duration.ofSeconds(5), Duration.ofMillis(20), Duration.ofSeconds(1), Duration.ofSeconds(120)));
     }
 
     @ParameterizedTest
