@@ -101,7 +101,7 @@ groups:
         annotations:
           summary: The work of {{ $labels.name }} on {{ $labels.instance }} did not stop when its leadership ended.
           look_at: The instance's log, which names the listeners, and a thread dump, which shows what they wait for.
-          action: Restart the instance. If the work only takes long, set a longer lease.drain-timeout.
+          action: Restart the instance. If the work only takes long, set a longer lease.step-down-timeout.
 
       # Only if there was more than one instance for most of the last day: one can be enough.
       - alert: LeaseHasNoStandby

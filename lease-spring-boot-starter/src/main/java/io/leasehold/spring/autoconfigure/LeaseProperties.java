@@ -39,10 +39,10 @@ import org.springframework.boot.convert.DurationUnit;
  * @param maxClockSkew Largest difference between the clocks of two instances. Only used when a new process finds an expired
  *     lease. Defaults to 60s.
  * @param listeners Listener ids and bean names of the containers that run on the leader only, or "*" for all. Defaults to none.
- * @param startAttempts How often a listener that fails is started before another instance gets the lease.
+ * @param startAttempts Failures in a row of a listener or a stream before the leader offers the lease to other instances.
  * @param onListenerStop What the leader does when the application stops a listener that follows the lease.
  * @param silenceTimeout How long a stream may go without an event or a keep-alive before it reconnects. 0 for no limit.
- * @param jobRecords Whether the leader records each completed cron time in the state, so that no other instance repeats it.
+ * @param jobRecords Whether the leader records the runs of scheduled jobs in the state, so that no other instance repeats them.
  *     Jobs with catchUp are always recorded.
  * @param detectCrashes Whether a standby takes over before the ttl if the process of the leader has ended. Turn it off if
  *     processes or running machines are cloned.
@@ -177,7 +177,7 @@ record LeaseProperties(
      * @param retryDelay Delay before a failed read or write of this lease is retried.
      * @param maxClockSkew Largest difference between the clocks of two instances, for this lease.
      * @param listeners Listener ids and bean names of the containers that run on the leader of this lease only.
-     * @param startAttempts How often a listener that fails is started before another instance gets this lease.
+     * @param startAttempts Failures in a row of a listener or a stream before the leader offers this lease to other instances.
      * @param onListenerStop What the leader does when the application stops a listener that follows this lease.
      * @param silenceTimeout How long a stream of this lease may go without an event or a keep-alive.
      * @param partitions Number of partitions that are spread over all instances, instead of one leader for all the work.

@@ -6,6 +6,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.PartitionWork;
 import io.leasehold.spring.internal.ShutdownRenewals;
 import io.leasehold.spring.internal.stream.StreamLease;
@@ -72,7 +73,7 @@ final class Leases {
             LOG.info(
                     "Lease {}: lease.store is none, so this instance always leads, without an election",
                     settings.name());
-            store = new SingleInstanceStore(leases, states);
+            store = new SingleInstanceStore(leases, states, LeaseRuntime.of(context));
         }
         return new LeaderLease(settings, store, states);
     }
@@ -176,7 +177,9 @@ final class Leases {
                     Partitions.Stores own =
                             settings.name().equals(shared.name() + FIRST) ? firstStores.get() : furtherStores(settings);
                     return properties.store() == Store.NONE
-                            ? new Partitions.Stores(new SingleInstanceStore(own.lease(), own.state()), own.state())
+                            ? new Partitions.Stores(
+                                    new SingleInstanceStore(own.lease(), own.state(), LeaseRuntime.of(context)),
+                                    own.state())
                             : own;
                 },
                 handler);

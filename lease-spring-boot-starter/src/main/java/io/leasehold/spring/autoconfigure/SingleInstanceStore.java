@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;
@@ -20,18 +21,20 @@ import org.jspecify.annotations.Nullable;
 final class SingleInstanceStore implements LeaseStore {
     private final LeaseStore configured;
     private final @Nullable StateStore states;
+    private final LeaseRuntime runtime;
     private @Nullable LeaseSnapshot own;
 
-    SingleInstanceStore(LeaseStore configured, @Nullable StateStore states) {
+    SingleInstanceStore(LeaseStore configured, @Nullable StateStore states, LeaseRuntime runtime) {
         this.configured = configured;
         this.states = states;
+        this.runtime = runtime;
     }
 
     @Override
     public synchronized LeaseSnapshot read() throws LeaseStoreException {
         if (own != null) {
             LeaseRecord record = own.record();
-            boolean over = record == null || record.expiresAt().isBefore(Instant.now());
+            boolean over = record == null || record.expiresAt().isBefore(runtime.now());
             return over ? free(own.leaseId(), own.epoch()) : own;
         }
         LeaseSnapshot found = configured.read();
@@ -46,7 +49,7 @@ final class SingleInstanceStore implements LeaseStore {
     }
 
     private void requireNobodyLeads(@Nullable LeaseRecord record) throws LeaseStoreException {
-        if (record != null && !record.released() && record.expiresAt().isAfter(Instant.now())) {
+        if (record != null && !record.released() && record.expiresAt().isAfter(runtime.now())) {
             throw new LeaseStoreException("lease.store is none, but " + record.holder()
                     + " leads by the lease at " + configured.location()
                     + ". Stop it, or set lease.store as it does. This instance leads once that lease is released or has"

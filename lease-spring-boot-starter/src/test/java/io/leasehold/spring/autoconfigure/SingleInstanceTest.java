@@ -8,6 +8,7 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;
@@ -126,7 +127,7 @@ class SingleInstanceTest {
 
     @Test
     void aTermThatIsOverIsFreeAtOnce() throws LeaseStoreException {
-        SingleInstanceStore store = new SingleInstanceStore(MemoryStores.lease(), null);
+        SingleInstanceStore store = new SingleInstanceStore(MemoryStores.lease(), null, LeaseRuntime.SYSTEM);
         Instant over = Instant.now().minusSeconds(1);
         store.replace(store.read(), new LeaseRecord("a", "c", 7, 1, Duration.ofSeconds(30), over, false));
 
