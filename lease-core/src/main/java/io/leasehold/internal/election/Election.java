@@ -14,6 +14,7 @@ import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.LeaseCounters;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.TermHistory;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseRecord;
@@ -65,9 +66,6 @@ public final class Election {
     private volatile boolean closing;
     private volatile boolean closed;
     private boolean warned;
-
-    /** The epoch that follows this process's last offer; 0 if there was none. */
-    private long epochAfterOffer;
 
     /** @param workers runs tasks that may block, such as listeners and commits */
     public Election(
@@ -152,7 +150,9 @@ public final class Election {
         if (next instanceof Next.TermEnded ended) {
             lastSeen = current.leader().record();
             standby.reset(ended);
-            epochAfterOffer = ended == Next.TermEnded.OFFER ? current.term().epoch() + 1 : 0;
+            if (ended == Next.TermEnded.OFFER) {
+                candidate.memory().offered(candidate.clock());
+            }
             leadership = null;
             current.recorder().logNextRole(closing ? "left the election" : "on standby");
         }
@@ -167,8 +167,9 @@ public final class Election {
                 won.begun(),
                 candidate.clock(),
                 this::termIsEnding);
-        if (won.epoch() == epochAfterOffer) {
-            term.markTakenBack();
+        if (candidate.memory().hasOfferedRecently(candidate.clock())
+                && TermHistory.followsAnOffer(won.record().terms())) {
+            term.pauseOffers();
         }
         FencedState state = session == null
                 ? null

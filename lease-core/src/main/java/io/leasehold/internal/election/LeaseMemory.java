@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** What this process knows about a lease. It is kept when the lease is closed and started again. Thread-safe. */
 public final class LeaseMemory {
+    /** An offer has to be remembered through the terms of other instances whose work fails, too. */
+    private static final int TTLS_TO_REMEMBER_AN_OFFER = 120;
+
     private @Nullable String leaseId;
     private long highestEpoch;
     private Duration longestTtl;
@@ -23,6 +26,7 @@ public final class LeaseMemory {
     /** The end of a {@code LeaderLease.rest}, on the monotonic clock; null if there is none. */
     private @Nullable Long restsUntilNs;
 
+    private @Nullable Long offeredAtNs;
     private boolean othersFirst;
     private boolean usesHeadStarts;
 
@@ -85,6 +89,15 @@ public final class LeaseMemory {
 
     synchronized Duration remainingRest(LeaseClock clock) {
         return restsUntilNs == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, restsUntilNs - clock.nanoTime()));
+    }
+
+    synchronized void offered(LeaseClock clock) {
+        offeredAtNs = clock.nanoTime();
+    }
+
+    synchronized boolean hasOfferedRecently(LeaseClock clock) {
+        return offeredAtNs != null
+                && (clock.nanoTime() - offeredAtNs) / TTLS_TO_REMEMBER_AN_OFFER < longestTtl.toNanos();
     }
 
     public synchronized void letOthersGoFirst(boolean first) {

@@ -30,7 +30,10 @@ final class CommitOutcomes {
     private final LongConsumer onHigherEpoch;
     private final Runnable requestStep;
     private final Map<Streak, Moment> failingSince = new ConcurrentHashMap<>();
-    private volatile @Nullable String commitFailure;
+
+    /** The failures that a check of the state doesn't clear from the health status. */
+    private final Map<Streak, String> lasting = new ConcurrentHashMap<>();
+
     private volatile @Nullable Moment lastConflict;
 
     CommitOutcomes(StateOwner term, LeaseCounters counters, LongConsumer onHigherEpoch, Runnable requestStep) {
@@ -44,7 +47,8 @@ final class CommitOutcomes {
         counters.committed(CommitOutcome.ACKNOWLEDGED, commits);
         failingSince.remove(Streak.ALONE);
         failingSince.remove(Streak.CONFLICTS);
-        markHealthy();
+        lasting.clear();
+        publishLastingFailure();
     }
 
     /** @param withCheckpoint false if the transaction was only fenced */
@@ -55,14 +59,14 @@ final class CommitOutcomes {
             return;
         }
         failingSince.remove(Streak.CONFLICTS);
-        if (failingSince.remove(Streak.FENCES) != null && failingSince.isEmpty()) {
-            markHealthy();
+        if (failingSince.remove(Streak.FENCES) != null) {
+            lasting.remove(Streak.FENCES);
+            publishLastingFailure();
         }
     }
 
-    private void markHealthy() {
-        commitFailure = null;
-        setHealth(null);
+    private void publishLastingFailure() {
+        setHealth(lasting.isEmpty() ? null : lasting.values().stream().findAny().orElse(null));
     }
 
     /** A successor ends the term at once. After an edit by hand, this process still holds the lease and can drain. */
@@ -78,7 +82,7 @@ final class CommitOutcomes {
     }
 
     void failed(Throwable cause, int commits) {
-        commitFailure = describe(cause);
+        lasting.put(Streak.ALONE, describe(cause));
         continueStreak(Streak.ALONE, cause, commits);
     }
 
@@ -90,9 +94,10 @@ final class CommitOutcomes {
             }
         } else if (!(cause instanceof NotHolderException)) {
             Streak streak = withCheckpoint ? Streak.CHECKPOINTS : Streak.FENCES;
-            // The next verification clears a single failure, because the next transaction may be hours away.
-            if (failingSince.containsKey(streak)) {
-                commitFailure = describe(cause);
+            // The next transaction may be hours away, so the failures of a short outage must not last.
+            Moment since = failingSince.get(streak);
+            if (since != null && term.lastConfirmed().since(since) > 0) {
+                lasting.put(streak, describe(cause));
             }
             continueStreak(streak, cause, 1);
         }
@@ -127,7 +132,7 @@ final class CommitOutcomes {
     }
 
     void verified() {
-        setHealth(commitFailure);
+        publishLastingFailure();
     }
 
     void verificationFailed(Exception cause) {

@@ -36,7 +36,7 @@ public final class Term implements StateOwner {
             @Nullable Moment surrendered,
             @Nullable SurrenderReason reason) {}
 
-    private static final int TTLS_BETWEEN_OFFERS = 10;
+    private static final int TTLS_BETWEEN_OFFERS = 30;
 
     private final LeaseSettings settings;
     private final String holder;
@@ -50,7 +50,7 @@ public final class Term implements StateOwner {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Duration drainLimit;
     private volatile @Nullable SurrenderReason offeredFor;
-    private volatile @Nullable Moment takenBack;
+    private volatile @Nullable Moment offersPaused;
 
     /**
      * @param claimed the time before the claim was written
@@ -148,25 +148,19 @@ public final class Term implements StateOwner {
 
     /**
      * Drains the term because part of its work keeps failing. Unlike a step-down, it leaves the lease to other instances for only
-     * two renew intervals. Returns false if the term was already draining or over.
+     * two renew intervals. Returns false if the term was already draining or over, or if offers are paused.
      */
     public boolean offer() {
         return offer(SurrenderReason.LISTENER_FAILED);
     }
 
-    /** Offers the lease, unless no other instance has wanted it recently. */
     @Override
     public void commitsKeepFailing() {
-        Moment since = takenBack;
-        if (since == null
-                || clock.elapsedNsSince(since) / TTLS_BETWEEN_OFFERS
-                        >= settings.ttl().toNanos()) {
-            offer(SurrenderReason.STATE_UNAVAILABLE);
-        }
+        offer(SurrenderReason.STATE_UNAVAILABLE);
     }
 
     private boolean offer(SurrenderReason reason) {
-        if (isSurrendering()) {
+        if (isSurrendering() || areOffersPaused()) {
             return false;
         }
         // Set first, because the release may follow before drain() returns.
@@ -174,9 +168,16 @@ public final class Term implements StateOwner {
         return drain(reason);
     }
 
-    /** Notes that this term directly follows an offer of this process. */
-    public void markTakenBack() {
-        takenBack = clock.now();
+    /** Keeps the lease for a long time, because a change of leader hasn't helped. */
+    public void pauseOffers() {
+        offersPaused = clock.now();
+    }
+
+    public boolean areOffersPaused() {
+        Moment since = offersPaused;
+        return since != null
+                && clock.elapsedNsSince(since) / TTLS_BETWEEN_OFFERS
+                        < settings.ttl().toNanos();
     }
 
     public boolean wasOffered() {

@@ -76,6 +76,15 @@ public final class TermHistory {
         }
     }
 
+    /** Whether the term before the current one ended because its work or its commits kept failing. */
+    public static boolean followsAnOffer(String text) {
+        List<Term> terms = read(text);
+        return terms.size() > 1
+                && Stream.of(SurrenderReason.LISTENER_FAILED, SurrenderReason.STATE_UNAVAILABLE)
+                        .map(TermHistory::describe)
+                        .anyMatch(terms.get(terms.size() - 2).reason()::equals);
+    }
+
     /** The application that leads; empty if unknown. */
     public static String application(String text) {
         String[] parts = lastLine(text).split(SEPARATOR, -1);

@@ -127,6 +127,24 @@ class FailingTransactionsTest {
         int runs = repeatFor(Duration.ofMinutes(10), () -> fail(CHECKPOINT, denied));
 
         assertThat(runs).as("of 121").isGreaterThanOrEqualTo(115);
+        assertThat(leader.lease().epoch()).isEqualTo(2);
+    }
+
+    @Test
+    void twoInstancesWhoseCheckpointsFailStopPassingTheLeaseAround() {
+        Contender other = new Contender("other", SETTINGS, leases, states, clock);
+
+        for (long i = 0; i < Duration.ofMinutes(10).dividedBy(RENEW); i++) {
+            for (Contender each : List.of(leader, other)) {
+                each.settle();
+                if (each.isHeld()) {
+                    assertThatThrownBy(() -> join((FencedState) each.lease().state(), denied, CHECKPOINT))
+                            .isSameAs(denied);
+                }
+            }
+            leader.pass(RENEW);
+        }
+
         assertThat(leader.lease().epoch()).isEqualTo(3);
     }
 
@@ -192,6 +210,27 @@ class FailingTransactionsTest {
         leader.pass(RENEW);
 
         assertThat(leader.status().stateFailure()).contains("Permission denied");
+    }
+
+    @Test
+    void aCheckOfTheStateClearsTheFailuresOfAShortOutage() {
+        fail(FENCE, denied);
+        fail(FENCE, denied);
+
+        leader.pass(RENEW);
+
+        assertThat(leader.status().stateFailure()).isNull();
+    }
+
+    @Test
+    void aFenceThatWorksAgainClearsTheHealthDespiteAnEarlierFailedCheckpoint() {
+        fail(CHECKPOINT, denied);
+        repeatFor(RENEW, () -> fail(FENCE, denied));
+        assertThat(leader.status().stateFailure()).isNotNull();
+
+        succeed(FENCE);
+
+        assertThat(leader.status().stateFailure()).isNull();
     }
 
     @Test

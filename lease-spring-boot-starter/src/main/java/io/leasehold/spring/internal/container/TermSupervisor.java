@@ -1,17 +1,13 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
-import io.leasehold.SurrenderReason;
 import io.leasehold.internal.term.Term;
-import io.leasehold.internal.term.TermHistory;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.FailureStreak;
 import io.leasehold.spring.internal.LeaseRuntime;
-import io.leasehold.store.LeaseRecord;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -27,19 +23,15 @@ import org.slf4j.LoggerFactory;
  * Supervises the containers and streams of one term, and offers the lease to other instances if one of them keeps failing. The
  * cause may be this host, and only another leader can find that out. Thread-safe.
  *
- * <p>An offer interrupts the healthy work too, so it waits until that is idle. If the previous term has ended with an offer, and
- * the work had already used up its attempts here, the cause probably isn't the host. The next offer then waits for a long time.
+ * <p>An offer interrupts the healthy work too, so it waits until that is idle.
  */
 final class TermSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(TermSupervisor.class);
-    private static final int TTLS_BETWEEN_OFFERS = 30;
 
     private final ContainerGroup group;
     private final Term term;
     private final LeaseRuntime runtime;
     private final ContainerSupervisor.Setup setup;
-    private final Duration hold;
-    private final long begunNs;
     private final Map<String, ContainerSupervisor> supervisors = new ConcurrentHashMap<>();
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
@@ -51,19 +43,7 @@ final class TermSupervisor {
         this.term = Terms.of(term);
         this.runtime = runtime;
         this.setup = new ContainerSupervisor.Setup(group.lease(), term, onStop, runtime, this::containerFailed);
-        this.begunNs = runtime.nowNs();
         group.streaks().forEach(FailureStreak::resume);
-        this.hold = isAnyExhausted() && followsAnOffer() ? ttl().multipliedBy(TTLS_BETWEEN_OFFERS) : Duration.ZERO;
-    }
-
-    private boolean isAnyExhausted() {
-        return group.streaks().anyMatch(FailureStreak::isExhausted);
-    }
-
-    private boolean followsAnOffer() {
-        List<LeaseRecord.Term> terms = group.lease().status().terms();
-        return terms.size() > 1
-                && terms.get(terms.size() - 2).reason().equals(TermHistory.describe(SurrenderReason.LISTENER_FAILED));
     }
 
     /** Doesn't block. The result completes when all containers have started, or when the term begins to end. */
@@ -99,7 +79,7 @@ final class TermSupervisor {
 
     /** Doesn't block, and doesn't call the containers. */
     void offerIfDue() {
-        if (term.isSurrendering() || !isAnyExhausted()) {
+        if (term.isSurrendering() || group.streaks().noneMatch(FailureStreak::isExhausted)) {
             dueSinceNs = null;
             return;
         }
@@ -107,8 +87,8 @@ final class TermSupervisor {
         if (failure == null) {
             return;
         }
-        if (Duration.ofNanos(runtime.nowNs() - begunNs).compareTo(hold) < 0) {
-            warnOnce(failure, "A change of leader hasn't helped, so this instance keeps the lease for up to " + hold);
+        if (term.areOffersPaused()) {
+            warnOnce(failure, "A change of leader hasn't helped, so this instance keeps the lease for now");
             return;
         }
         group.admission().whenNoCallRuns(this::offerIfIdle);
