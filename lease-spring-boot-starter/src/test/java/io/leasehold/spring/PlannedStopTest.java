@@ -34,6 +34,7 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -54,6 +55,7 @@ class PlannedStopTest {
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
     private final JdbcTemplate database = new JdbcTemplate(new DriverManagerDataSource(url, "sa", ""));
     private final List<LeaderLease> memberLeases = new CopyOnWriteArrayList<>();
+    private Consumer<ConfigurableApplicationContext> customizer = context -> {};
     private final CountDownLatch begun = new CountDownLatch(1);
     private final CompletableFuture<Boolean> finish = new CompletableFuture<>();
 
@@ -106,6 +108,7 @@ class PlannedStopTest {
                 .withUserConfiguration(Scheduling.class)
                 .withInitializer(clock::applyTo)
                 .withInitializer(this::driveMemberLeases)
+                .withInitializer(context -> customizer.accept(context))
                 .withPropertyValues(
                         "lease.store=jdbc",
                         "lease.jdbc.initialize-schema=always",
@@ -173,7 +176,8 @@ class PlannedStopTest {
     /** Gives the leader its chance to renew at each interval. */
     private void assertExpires(LeaderLease lease) {
         Lease term = lease.current().orElseThrow();
-        for (long i = 0; i < TTL.dividedBy(RENEW); i++) {
+        // One more, because a step that was still running may renew at the first.
+        for (long i = 0; i <= TTL.dividedBy(RENEW); i++) {
             clock.advance(RENEW);
             await().until(() -> lease.status().sinceConfirmed().isZero() || electionIsAtRest());
         }
@@ -230,6 +234,28 @@ class PlannedStopTest {
                 SPRING_GIVES_UP,
                 "spring.task.scheduling.shutdown.await-termination=true",
                 "spring.task.scheduling.shutdown.await-termination-period=1h");
+    }
+
+    @Test
+    void aShutdownRenewsWhileASchedulerAwaitsATimeThatIsSetInCode() {
+        ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+        scheduler.setWaitForTasksToCompleteOnShutdown(true);
+        scheduler.setAwaitTerminationSeconds(3600);
+        customizer = context -> ((GenericApplicationContext) context)
+                .registerBean("taskScheduler", ThreadPoolTaskScheduler.class, () -> scheduler);
+        working(
+                Work.JOB,
+                (context, lease) -> {
+                    CompletableFuture<Void> closed = stopping(context::close, lease);
+                    await().until(scheduler.getScheduledExecutor()::isShutdown);
+
+                    renewFor(STEP_DOWN_TIMEOUT.multipliedBy(2), lease);
+
+                    finish.complete(true);
+                    closed.get();
+                    assertThat(isReleased()).isTrue();
+                },
+                SPRING_GIVES_UP);
     }
 
     @ParameterizedTest

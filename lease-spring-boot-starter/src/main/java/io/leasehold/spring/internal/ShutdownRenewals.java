@@ -35,7 +35,7 @@ public final class ShutdownRenewals {
     private static final Duration LONGEST = Duration.ofDays(365);
 
     /** Lets work that an executor has just awaited or interrupted return, and the release follow. */
-    private static final long RELEASE_TIMEOUT_S = 3;
+    private static final long RELEASE_TIMEOUT_S = 5;
 
     private final ApplicationContext context;
     private final Supplier<Stream<Term>> terms;
@@ -54,23 +54,15 @@ public final class ShutdownRenewals {
         this.context = context;
         this.terms = terms;
         this.closed = closed;
-        this.springsTimeouts = Stream.of(
-                        phaseTimeout, phaseTimeout, awaitPeriod("scheduling"), awaitPeriod("execution"))
-                .filter(timeout -> !timeout.isNegative())
-                .map(timeout -> timeout.compareTo(LONGEST) > 0 ? LONGEST : timeout)
-                .reduce(Duration.ZERO, Duration::plus);
+        this.springsTimeouts = phaseTimeout.isNegative()
+                ? Duration.ZERO
+                : (phaseTimeout.compareTo(LONGEST) > 0 ? LONGEST : phaseTimeout).multipliedBy(2);
     }
 
     public static Duration phaseTimeout(ApplicationContext context) {
-        return property(context, "spring.lifecycle.timeout-per-shutdown-phase", DEFAULT_PHASE_TIMEOUT);
-    }
-
-    private Duration awaitPeriod(String executor) {
-        return property(context, "spring.task." + executor + ".shutdown.await-termination-period", Duration.ZERO);
-    }
-
-    private static Duration property(ApplicationContext context, String name, Duration unset) {
-        return Binder.get(context.getEnvironment()).bind(name, Duration.class).orElse(unset);
+        return Binder.get(context.getEnvironment())
+                .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
+                .orElse(DEFAULT_PHASE_TIMEOUT);
     }
 
     public static Stream<Term> termOf(LeaderLease lease) {
@@ -82,12 +74,16 @@ public final class ShutdownRenewals {
         terms.get().forEach(this::lengthen);
     }
 
-    /** The limit stays finite, because the shutdown itself can hang. One that was shortened or has passed stays as it is. */
+    /** The limit stays finite, because the shutdown itself can hang. */
     public void lengthen(Term term) {
-        Duration own = term.settings().stepDownTimeout();
-        if (term.drainLimit().equals(own) && !term.drainLimitPassed()) {
-            term.limitDrain(own.plus(springsTimeouts));
+        if (mayLengthen(term)) {
+            term.limitDrain(term.settings().stepDownTimeout().plus(springsTimeouts));
         }
+    }
+
+    /** A limit that was shortened or has passed stays as it is. */
+    private static boolean mayLengthen(Term term) {
+        return term.drainLimit().compareTo(term.settings().stepDownTimeout()) >= 0 && !term.drainLimitPassed();
     }
 
     /** Lets the leases expire whose work hasn't stopped yet. */
@@ -111,6 +107,8 @@ public final class ShutdownRenewals {
     private void beforeDestruction(DefaultListableBeanFactory beans) {
         try {
             if (terms.get().findAny().isPresent()) {
+                // Each executor limits its own wait, and doesn't reveal that limit.
+                terms.get().filter(ShutdownRenewals::mayLengthen).forEach(term -> term.limitDrain(LONGEST));
                 for (Class<?> type : List.of(ExecutorConfigurationSupport.class, SimpleAsyncTaskExecutor.class)) {
                     Stream.of(beans.getBeanNamesForType(type, false, false)).forEach(beans::destroySingleton);
                 }
