@@ -59,21 +59,10 @@ final class CatchUpJob implements ScheduledJob {
         if (current == null || isCancelled()) {
             return;
         }
-        Instant now = clock.instant();
-        JobRecord record = history.beginTerm(current, schedule.first(now));
+        JobRecord record = history.beginTerm(current, schedule.first(clock.instant()), null);
         if (record != null) {
-            Instant due = record.next();
-            if (due.isBefore(now) && isReplaced(due, now)) {
-                history.missed(current, due, "A later time runs instead");
-            }
-            scheduleFrom(current, due);
+            scheduleFrom(current, record.next());
         }
-    }
-
-    /** If the later time is too late itself, that one is reported. */
-    private boolean isReplaced(Instant due, Instant now) {
-        Instant latest = schedule.latest(due, now);
-        return latest.isAfter(due) && !isTooLate(latest, now);
     }
 
     private boolean isTooLate(Instant time, Instant begin) {
@@ -97,6 +86,8 @@ final class CatchUpJob implements ScheduledJob {
         boolean isTooLate = isTooLate(latest, now);
         if (isTooLate) {
             history.missed(current, latest, "It is later than its catchUp of " + limit);
+        } else if (latest.isAfter(due)) {
+            history.missed(current, due, "A later time runs instead");
         }
         Instant time = isTooLate ? schedule.after(latest, latest) : latest;
         ScheduledRun run = new ScheduledRun(history, time, current::equals, this::isCancelled);

@@ -79,7 +79,7 @@ final class CronJob implements ScheduledJob {
         }
         Instant first =
                 Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(future.next(), Schedule.NEVER));
-        JobRecord record = history.beginTerm(term, first);
+        JobRecord record = history.beginTerm(term, first, null);
         if (record != null && record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
             history.missed(term, record.next(), "To run it late, set catchUp in its @LeaderOnly");
         }

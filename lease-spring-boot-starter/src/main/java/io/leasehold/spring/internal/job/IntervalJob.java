@@ -88,7 +88,7 @@ final class IntervalJob implements ScheduledJob {
         if (term == null || isCancelled()) {
             return;
         }
-        JobRecord record = history.beginTerm(term, firstWithoutRecord());
+        JobRecord record = history.beginTerm(term, firstWithoutRecord(), firstRunOfAStart());
         if (record == null) {
             return;
         }
@@ -99,6 +99,14 @@ final class IntervalJob implements ScheduledJob {
             due = schedule.after(last, record.updated());
         }
         restart(term, due);
+    }
+
+    /** The time of the run with which this instance begins, whatever the record says. Null if there is none to come. */
+    private synchronized @Nullable Instant firstRunOfAStart() {
+        if (!called) {
+            return future.next();
+        }
+        return startedAsLeader && ranIn == null ? clock.instant() : null;
     }
 
     /** A run in every term would multiply the runs. None at all would let frequent deploys starve the job. */

@@ -61,15 +61,17 @@ final class JobHistory implements LeaseJobs.History {
      * Opens the record at the start of a term. A new one is stored, or the next leader couldn't tell that the first run was missed.
      *
      * @param first the first time if there is no record
+     * @param early the time of a run that doesn't follow the record; null if there is none
      * @return null if the state can't be read
      */
     @Nullable
-    JobRecord beginTerm(Lease current, Instant first) {
+    JobRecord beginTerm(Lease current, Instant first, @Nullable Instant early) {
         JobRecord opened = null;
         try {
             opened = open(current, first);
             synchronized (writing) {
                 if (isIdleIn(current)) {
+                    bringForward(early);
                     store(current);
                 }
             }
@@ -79,6 +81,14 @@ final class JobHistory implements LeaseJobs.History {
             }
         }
         return opened;
+    }
+
+    /** Otherwise the next leader couldn't tell that an early run was cut off. */
+    private synchronized void bringForward(@Nullable Instant time) {
+        JobRecord before = latest();
+        if (time != null && isStored() && time.isBefore(before.next()) && !before.hasCompleted(time)) {
+            record = before.withSchedule(before.schedule(), time, clock.instant());
+        }
     }
 
     /** Reads the record, unless this term has done so. Needs no I/O. */

@@ -171,6 +171,18 @@ class CatchUpJobTest {
     }
 
     @Test
+    void aTimeThatALongRunMakesTheLeaderSkipIsReported(CapturedOutput log) {
+        Instance leader = cluster.lead("01 01:00", Nightly.class);
+        cluster.inEachRun(() -> leader.scheduler().skipTo(at("03 03:00")));
+
+        leader.runUntil("03 04:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("03 02:00"));
+        assertThat(leader.job().missed()).isOne();
+        assertThat(log).contains("has no completed run for 2030-06-02T02:00:00Z");
+    }
+
+    @Test
     void aFirstRunThatIsKilledIsCaughtUp() {
         cluster.killInRun(cluster.lead("01 01:00", InTransaction.class), "01 02:00");
 

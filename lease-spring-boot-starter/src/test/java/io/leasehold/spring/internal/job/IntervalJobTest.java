@@ -143,6 +143,18 @@ class IntervalJobTest {
     }
 
     @Test
+    void theNextLeaderRepeatsAKilledRunThatARestartHadBegunEarly() {
+        cluster.lead("01 01:00", Rate.class).runUntil("01 01:00").stop();
+        Instance restarted = cluster.lead("01 01:10", Rate.class);
+        Instance standby = cluster.standBy("01 01:10", Rate.class).runUntil("01 01:11");
+
+        cluster.killInRun(restarted, "01 01:10");
+        standby.awaitLeading().runUntil("01 01:30");
+
+        assertThat(cluster.attempts()).containsExactly(at("01 01:00"), at("01 01:10"), at("01 01:11"));
+    }
+
+    @Test
     void aRunThatHasThrownIsReportedAndNotRepeated(CapturedOutput log) {
         cluster.inEachRun(() -> {
             throw new IllegalStateException();

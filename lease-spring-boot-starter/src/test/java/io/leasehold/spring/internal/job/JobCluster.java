@@ -105,12 +105,13 @@ public final class JobCluster implements AutoCloseable {
 
     /** Saves the next leader the wait for the ttl of one that was replaced. */
     public void expireLease() {
-        jdbc.update("update lease set released = 'true', epoch = 2, state = ''");
+        jdbc.update("update lease set released = 'true', epoch = epoch + 1, state = ''");
     }
 
     /** Runs the first leader until a time, and replaces it in the middle of a run. It writes nothing more, as after a crash. */
     public void killInRun(Instance leader, String time) {
-        inEachRun(() -> leader.context().getBean(StateStore.class).open(2, "successor", "jdbc:lease/jobs"));
+        long next = leader.lease().requireEpoch() + 1;
+        inEachRun(() -> leader.context().getBean(StateStore.class).open(next, "successor", "jdbc:lease/jobs"));
         leader.runUntil(time).stop();
         inEachRun(() -> {});
         expireLease();
@@ -183,14 +184,14 @@ public final class JobCluster implements AutoCloseable {
         /** Steps down, and stays a standby. */
         public Instance rest() {
             lease().rest(Duration.ofDays(1));
-            await().until(() -> !lease().isHeld() && lifecycle().listeners().stage() == Stage.HELD_BACK);
+            await().until(() -> lease().status().phase() == LeaseStatus.Phase.STANDBY
+                    && lifecycle().listeners().stage() == Stage.HELD_BACK);
             return this;
         }
 
         /** Leads again after a {@link #rest()}. No other instance may hold the lease. */
         public Instance resume() {
             // A former leader leaves the lease to the others for a ttl.
-            await().until(() -> lease().status().phase() == LeaseStatus.Phase.STANDBY);
             context.getBean(TestClock.class).advance(lease().settings().ttl());
             lease().rest(Duration.ZERO);
             return awaitLeading();
