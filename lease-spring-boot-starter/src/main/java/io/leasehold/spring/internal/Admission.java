@@ -249,20 +249,21 @@ public final class Admission {
      * @param queueTimeout how long to wait if no queued call begins, because an executor may have discarded them
      */
     public void awaitCalls(Duration queueTimeout) {
-        calls.awaitNone();
         TermWork current = openWork();
-        while (current != null && awaitQueuedCall(current, queueTimeout)) {
-            calls.awaitNone();
+        boolean more = true;
+        while (current != null && more) {
+            more = awaitQueuedCall(current, queueTimeout);
         }
         // A queued call may have begun since the last wait.
         calls.awaitNone();
     }
 
-    /** Returns whether a queued call has begun. */
+    /** Waits for the running calls and for the next queued one. Returns whether one has begun, which may queue more. */
     private boolean awaitQueuedCall(TermWork current, Duration timeout) {
         CompletableFuture<Void> begun = current.nextDequeue();
+        calls.awaitNone();
         if (current.queued() == 0 || !current.term().isHeld()) {
-            return false;
+            return begun.isDone();
         }
         runtime.awaitEither(begun, Terms.of(current.term()).whenEnded(), timeout);
         if (!begun.isDone()) {

@@ -13,7 +13,7 @@ final class TermWork {
     /** Asynchronous calls that haven't begun. Counted for each term, because an executor may discard one. */
     private final AtomicInteger queued = new AtomicInteger();
 
-    private volatile CompletableFuture<Void> dequeued = new CompletableFuture<>();
+    private CompletableFuture<Void> dequeued = new CompletableFuture<>();
 
     private volatile boolean open = true;
     private volatile boolean incomplete;
@@ -32,19 +32,23 @@ final class TermWork {
         queued.incrementAndGet();
         return () -> {
             if (waiting.getAndSet(false)) {
-                queued.decrementAndGet();
-                dequeued.complete(null);
+                dequeue();
             }
         };
     }
 
+    private synchronized void dequeue() {
+        dequeued.complete(null);
+        queued.decrementAndGet();
+    }
+
     /** Completes when the next queued call begins. For one waiting thread, which has to check {@link #queued()} afterwards. */
-    CompletableFuture<Void> nextDequeue() {
+    synchronized CompletableFuture<Void> nextDequeue() {
         dequeued = new CompletableFuture<>();
         return dequeued;
     }
 
-    int queued() {
+    synchronized int queued() {
         return queued.get();
     }
 
