@@ -100,15 +100,14 @@ class SalesforceSubscriber implements LeaderStream {
     }
 
     private void commit(Reading reading, List<Event> events) {
+        // Raised first, because the next reading can begin before this one has seen its failure.
+        int before = suspects.getAndAccumulate(events.size(), Math::max);
         try {
             reading.handle(base64(events.get(events.size() - 1).replayId()), () -> events.forEach(this::store));
-            suspects.updateAndGet(left -> Math.max(0, left - events.size()));
-        } catch (RuntimeException failure) {
-            // A hand-over cancels a batch that isn't at fault.
-            if (!(failure instanceof CancellationException)) {
-                suspects.accumulateAndGet(events.size(), Math::max);
-            }
-            throw failure;
+            suspects.set(Math.max(0, before - events.size()));
+        } catch (CancellationException handOver) {
+            suspects.set(before);
+            throw handOver;
         }
     }
 

@@ -199,7 +199,9 @@ class SalesforceSubscriberTest {
 
     @Test
     void anEventThatKeepsFailingCostsOneDeliveryInALaterTermToo() {
-        properties.put("lease.start-attempts", "2");
+        // The release has to succeed, and its timeout is half the renew interval.
+        properties.putAll(
+                Map.of("lease.start-attempts", "2", "lease.renew-interval", "4s", "lease.retry-delay", "20ms"));
         ConfigurableApplicationContext leader = startWithABacklogThatFailsAtEvent3();
         LeaderLease lease = leader.getBean(LeaderLease.class);
 
