@@ -21,7 +21,6 @@ import java.util.stream.Stream;
 
 /** The processes of a program whose leader stores the numbers 1, 2, 3 and so on, and a look at what they write. */
 final class StoringProcesses implements AutoCloseable {
-    private static final Duration TTL = Duration.ofSeconds(3);
     private static final Duration PATIENCE = Duration.ofMinutes(4);
     private static final long POLL_MS = 100;
 
@@ -39,6 +38,7 @@ final class StoringProcesses implements AutoCloseable {
     private final Path directory;
     private final Connection connection;
     private final List<Process> processes = new ArrayList<>();
+    private Duration ttl = Duration.ofSeconds(3);
 
     /**
      * @param name of the lease and of the logs
@@ -52,6 +52,11 @@ final class StoringProcesses implements AutoCloseable {
         this.url = url;
         this.directory = directory;
         this.connection = DriverManager.getConnection(url);
+    }
+
+    /** For a test whose terms have to outlast a pause of the machine. */
+    void useTtl(Duration longer) {
+        ttl = longer;
     }
 
     void execute(String sql) throws SQLException {
@@ -78,7 +83,7 @@ final class StoringProcesses implements AutoCloseable {
                 "--lease.name=" + name,
                 "--lease.store=jdbc",
                 "--lease.jdbc.initialize-schema=always",
-                "--lease.ttl=" + TTL,
+                "--lease.ttl=" + ttl,
                 "--lease.drain-timeout=500ms",
                 "--lease.holder-id=" + number));
         command.addAll(List.of(options));

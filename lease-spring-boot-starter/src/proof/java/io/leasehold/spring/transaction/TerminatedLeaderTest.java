@@ -29,10 +29,13 @@ class TerminatedLeaderTest {
     @Test
     void jobsThatOutlastTheTtlRunOnceAndFinishBeforeTheStandbyLeads(@TempDir Path directory) throws Exception {
         String[] options = {
-            "--spring.lifecycle.timeout-per-shutdown-phase=5m", "--" + BootModules.only("jdbc", "transaction")
+            "--spring.lifecycle.timeout-per-shutdown-phase=5m",
+            "--lease.renew-interval=5s",
+            "--" + BootModules.only("jdbc", "transaction")
         };
         try (StoringProcesses run =
                 new StoringProcesses("long-jobs", LongJobProgram.class, List.of(), url, directory)) {
+            run.useTtl(Duration.ofSeconds(15));
             run.execute("create sequence long_job_runs");
             run.execute("create table long_jobs (job text not null, epoch bigint not null)");
             run.start(options);

@@ -223,8 +223,8 @@ class FailingWorkTest {
         await().until(() -> lone.lease().status().phase() == Phase.STANDBY);
         pass(TTL.minus(STEP));
 
-        assertThat(lone.lease().isHeld()).isFalse();
-        passUntil(lone.lease()::isHeld, RENEW_INTERVAL.multipliedBy(2));
+        assertThat(endsOfTerms(lone)).hasSize(2);
+        passUntil(() -> endsOfTerms(lone).size() == 3, RENEW_INTERVAL.multipliedBy(2));
     }
 
     private static List<String> endsOfTerms(Instance instance) {
