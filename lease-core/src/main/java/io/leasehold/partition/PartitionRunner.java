@@ -233,7 +233,7 @@ final class PartitionRunner {
 
     /** Returns when the work of a term has stopped. Throws if the term is over and the work may go on. */
     void endAll(Term term) {
-        long begunNs = System.nanoTime();
+        long begunNs = setup.nowNs();
         List<OwnedPartition> left = all().stream()
                 .filter(partition -> partition.term().equals(term))
                 .toList();
@@ -247,7 +247,7 @@ final class PartitionRunner {
                 if (left.isEmpty()) {
                     return;
                 }
-                if (System.nanoTime() - begunNs >= SLOW_END_NS) {
+                if (setup.nowNs() - begunNs >= SLOW_END_NS) {
                     endsSlowly(term, left);
                 }
                 LockSupport.parkNanos(this, pauseNs);

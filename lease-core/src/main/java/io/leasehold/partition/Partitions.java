@@ -2,7 +2,7 @@ package io.leasehold.partition;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
-import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.Scheduler;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -106,6 +106,7 @@ public final class Partitions implements AutoCloseable {
     private final Function<LeaseSettings, Stores> stores;
     private final Handler handler;
     private final ForEach forEach = new ForEach();
+    private Scheduler scheduler = Scheduler.SHARED;
     private Consumer<LeaderLease> preparation = lease -> {};
     private Transactions transactions = Transactions.NONE;
     private Supplier<String> note = () -> "";
@@ -155,6 +156,11 @@ public final class Partitions implements AutoCloseable {
      */
     public synchronized void prepareLeases(Consumer<LeaderLease> prepare) {
         preparation = prepare;
+    }
+
+    /** Replaces the clock and the workers, from the next start on. For tests. */
+    synchronized void runOn(Scheduler own) {
+        scheduler = own;
     }
 
     /**
@@ -299,8 +305,8 @@ public final class Partitions implements AutoCloseable {
                 stuckAfter.toNanos(),
                 handler,
                 transactions,
-                Workers.SHARED,
-                System::nanoTime,
+                scheduler.workers(),
+                scheduler.clock()::nanoTime,
                 requestPoll);
     }
 

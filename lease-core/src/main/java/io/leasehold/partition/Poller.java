@@ -74,10 +74,14 @@ final class Poller {
             failed(e);
         }
         log.update(rebalancer);
-        if (!stopped && !requested.get()) {
-            LockSupport.parkNanos(this, rebalancer.delayNs());
-        }
+        awaitPoll(setup.nowNs() + rebalancer.delayNs());
         return true;
+    }
+
+    private void awaitPoll(long dueNs) {
+        while (!stopped && !requested.get() && dueNs - setup.nowNs() > 0 && !Thread.interrupted()) {
+            LockSupport.parkNanos(this, dueNs - setup.nowNs());
+        }
     }
 
     private void succeeded() {
