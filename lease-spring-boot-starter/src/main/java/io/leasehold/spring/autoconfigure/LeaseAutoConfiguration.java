@@ -8,6 +8,7 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
 import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.container.EarlyStop;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -22,6 +23,7 @@ import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -113,6 +115,13 @@ public final class LeaseAutoConfiguration {
             ObjectProvider<LeaderLifecycle> leases,
             ObjectProvider<ListenerSource> sources) {
         return LeaderLifecycle.holdingBack(context, leaderOnly, leases, sources);
+    }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    EarlyStop leaseEarlyStop(ConfigurableApplicationContext context) {
+        return new EarlyStop(context);
     }
 
     @Bean

@@ -121,15 +121,20 @@ public final class ContainerRegistry
     }
 
     /**
-     * Begins to close all leases, and waits until their containers have begun to stop. The context would stop the containers next,
-     * and a container reports the end of its work only to the caller that stopped it.
+     * Begins to close all leases, and waits until their terms are ending and their containers have begun to stop. The context would
+     * stop the containers next, and a container reports the end of its work only to the caller that stopped it. The context may also
+     * interrupt work, which counts as cut off only if its term is ending.
+     *
+     * @return the leases that were running
      */
-    private void closeLeases() {
-        List<ManagedLease> leases = this.leases.get();
+    List<ManagedLease> closeLeases() {
+        List<ManagedLease> leases =
+                this.leases.get().stream().filter(ManagedLease::isRunning).toList();
         for (ManagedLease lease : leases) {
             Future<Void> unused = lease.closeAsync();
         }
         leases.forEach(ManagedLease::awaitStopping);
+        return leases;
     }
 
     /**

@@ -231,10 +231,15 @@ public final class ManagedLease {
         done.complete(null);
     }
 
-    /** Waits until all containers have begun to stop, at most for the drain timeout. */
+    /** Waits until the term is ending and all containers have begun to stop, at most for the drain timeout. */
     void awaitStopping() {
         Waits.pollWhile(
-                () -> isRunning() && group.isAnyRunning(), lease.settings().drainTimeout());
+                () -> isRunning() && (beginsWork() || group.isAnyRunning()),
+                lease.settings().drainTimeout());
+    }
+
+    private boolean beginsWork() {
+        return lease.current().filter(term -> !term.isSurrendering()).isPresent();
     }
 
     /** Called periodically while the context runs. Doesn't call the containers, which might block. */

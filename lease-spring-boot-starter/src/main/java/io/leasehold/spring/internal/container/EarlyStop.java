@@ -1,0 +1,56 @@
+package io.leasehold.spring.internal.container;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Closes the leases as soon as a context stops, pauses or restarts, and waits for their work. Thread-safe.
+ *
+ * <p>No event announces such a stop, and Spring pauses its executors before the leases' own phase. The work's queued calls would
+ * never begin, and a lease would stay held while its scheduler is paused. A context that closes needs no such help.
+ */
+public final class EarlyStop implements SmartLifecycle {
+    private final ConfigurableApplicationContext context;
+    private final ObjectProvider<ContainerRegistry> registries;
+    private volatile List<ManagedLease> closed = List.of();
+    private volatile boolean running;
+
+    public EarlyStop(ConfigurableApplicationContext context) {
+        this.context = context;
+        this.registries = context.getBeanProvider(ContainerRegistry.class);
+    }
+
+    /** After a process snapshot, Spring starts only the beans that it has stopped itself. */
+    @Override
+    public void start() {
+        closed.stream().filter(lease -> !lease.isRunning()).forEach(ManagedLease::start);
+        closed = List.of();
+        running = true;
+    }
+
+    @Override
+    public void stop() {
+        closeLeases().join();
+    }
+
+    @Override
+    public void stop(Runnable callback) {
+        CompletableFuture<Void> unused = closeLeases().thenRun(callback);
+    }
+
+    private CompletableFuture<Void> closeLeases() {
+        running = false;
+        ContainerRegistry registry = context.isClosed() ? null : registries.getIfUnique();
+        closed = registry == null ? List.of() : registry.closeLeases();
+        return CompletableFuture.allOf(
+                closed.stream().map(ManagedLease::closeAsync).toArray(CompletableFuture<?>[]::new));
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+}
