@@ -6,9 +6,13 @@ import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.internal.election.ListenerNotifier;
 import io.leasehold.internal.election.Scheduler;
+import io.leasehold.partition.Partitions;
+import io.leasehold.partition.PartitionsAccess;
 import io.leasehold.spring.internal.LeaseRuntime;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,12 +29,14 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** A clock for the leases and the starter of an application context that a test can move forward. It needs the core's package. */
 @NullMarked
 public final class TestClock implements LeaseClock, BeanPostProcessor {
     private final LongSupplier elapsedNs;
-    private final long startMs = System.currentTimeMillis();
+    private final long startMs;
+    private final Executor pool;
     private final AtomicLong skippedNs = new AtomicLong();
     private final Scheduler threads = new Scheduler(this, Workers.daemons("test-timer"), this::execute);
 
@@ -41,7 +47,9 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
 
     private record Alarm(long dueNs, FutureTask<?> task) {}
 
-    private TestClock(LongSupplier elapsedNs, boolean followsRealTime) {
+    private TestClock(LongSupplier elapsedNs, boolean followsRealTime, Instant start, Executor pool) {
+        this.startMs = start.toEpochMilli();
+        this.pool = pool;
         this.followsRealTime = followsRealTime;
         this.elapsedNs = elapsedNs;
     }
@@ -49,12 +57,17 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
     /** Follows real time, so renewals and retries need no help. Use it with a ttl of an hour. */
     public static TestClock running() {
         long startNs = System.nanoTime();
-        return new TestClock(() -> System.nanoTime() - startNs, true);
+        return new TestClock(() -> System.nanoTime() - startNs, true, Instant.now(), Workers.SHARED);
     }
 
     /** Moves only when the test moves it. */
     public static TestClock stopped() {
-        return new TestClock(() -> 0, false);
+        return stoppedAt(Instant.now(), Workers.SHARED);
+    }
+
+    /** The pool must have a thread for every task. */
+    public static TestClock stoppedAt(Instant start, Executor pool) {
+        return new TestClock(() -> 0, false, start, pool);
     }
 
     public void applyTo(ConfigurableApplicationContext context) {
@@ -65,10 +78,36 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
         lease.runOn(threads);
     }
 
+    /** Partitions keep the system's clock unless the test calls this. */
+    public void drive(Partitions partitions) {
+        partitions.prepareLeases(this::drive);
+        PartitionsAccess.runOn(partitions, threads);
+    }
+
+    /** Moves the clock, and makes each lease take a step. */
     public void advance(Duration time) {
-        skippedNs.addAndGet(time.toNanos());
+        skip(time);
         threads.wakeAll();
-        List.copyOf(alarms).forEach(this::ringIfDue);
+        ringAlarms();
+    }
+
+    /** Moves the clock, and wakes no thread. */
+    public void skip(Duration time) {
+        skippedNs.addAndGet(time.toNanos());
+    }
+
+    /** Runs the starter's timed tasks that are due, and returns whether there were any. */
+    public boolean ringAlarms() {
+        List<Alarm> due = alarms.stream()
+                .filter(alarm -> !alarm.task().isDone() && nanoTime() - alarm.dueNs() >= 0)
+                .toList();
+        due.forEach(alarm -> alarm.task().run());
+        return !due.isEmpty();
+    }
+
+    /** Whether the timer of the leases has slept long enough. */
+    public boolean isTimerDue() {
+        return nanoTime() - (long) Objects.requireNonNull(ReflectionTestUtils.getField(threads, "parkedUntilNs")) >= 0;
     }
 
     /**
@@ -85,7 +124,7 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
         Task task = new Task(body);
         tasks.add(task);
         submitted.incrementAndGet();
-        Workers.SHARED.execute(task);
+        pool.execute(task);
     }
 
     public LeaseRuntime runtime(Executor workers) {
@@ -100,12 +139,6 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
             Future<?> unused = LeaseRuntime.SYSTEM.timer().schedule(alarm.task(), delayNs);
         }
         return alarm.task();
-    }
-
-    private void ringIfDue(Alarm alarm) {
-        if (nanoTime() - alarm.dueNs() >= 0) {
-            alarm.task().run();
-        }
     }
 
     /** Skips a minute at a time until the condition holds. */

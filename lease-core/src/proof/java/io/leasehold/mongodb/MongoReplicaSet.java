@@ -142,7 +142,7 @@ public final class MongoReplicaSet implements AutoCloseable {
     }
 
     /** With one member, a linearizable read waits for the next periodic flush, which is up to 100 ms away by default. */
-    void flushJournalOften() {
+    public void flushJournalOften() {
         admin(new Document("setParameter", 1).append("journalCommitInterval", 5));
     }
 

@@ -19,14 +19,14 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
 /** The shipped code with one place in its source changed, compiled and loaded beside it. */
-final class MutantSource {
-    private static final Path SOURCES = Path.of("src", "main", "java", "io", "leasehold");
+public final class MutantSource {
     private static final String PACKAGE = "io.leasehold.";
     private static final JavaCompiler COMPILER =
             Objects.requireNonNull(ToolProvider.getSystemJavaCompiler(), "the tests need a JDK, not only a JRE");
@@ -47,7 +47,12 @@ final class MutantSource {
      * @param shipped what is there exactly once, however it is broken into lines
      * @param changed what is put in its place
      */
-    record Edit(String file, String shipped, String changed) {
+    public record Edit(String file, String shipped, String changed) {
+        private Path source() {
+            String module = file.startsWith("spring/") ? "lease-spring-boot-starter" : "lease-core";
+            return Path.of("..", module, "src", "main", "java", "io", "leasehold", file);
+        }
+
         private Pattern place() {
             return Pattern.compile(
                     Arrays.stream(shipped.split(" ")).map(Pattern::quote).collect(Collectors.joining("\\s+")));
@@ -61,11 +66,16 @@ final class MutantSource {
      * @return a loader of the changed code and of the tests, and of nothing else
      */
     static URLClassLoader load(List<Edit> edits, Path output) throws IOException {
+        return load(edits, output, MutantSource.class, Election.class);
+    }
+
+    /** The same for other modules, each named by one of its classes. */
+    public static URLClassLoader load(List<Edit> edits, Path output, Class<?>... modules) throws IOException {
         Map<String, String> changed = new LinkedHashMap<>();
         for (Edit edit : edits) {
             String text = changed.get(edit.file);
             if (text == null) {
-                text = Files.readString(SOURCES.resolve(edit.file));
+                text = Files.readString(edit.source());
             }
             Matcher place = edit.place().matcher(text);
             if (!place.find() || place.find()) {
@@ -82,7 +92,8 @@ final class MutantSource {
         Path classes = Files.createDirectories(output.resolve("classes"));
         compile(sources, classes);
         return new ChangedFirst(
-                new URL[] {url(classes), codeOf(MutantSource.class), codeOf(Election.class)},
+                Stream.concat(Stream.of(url(classes)), Stream.of(modules).map(MutantSource::codeOf))
+                        .toArray(URL[]::new),
                 MutantSource.class.getClassLoader());
     }
 
@@ -121,7 +132,9 @@ final class MutantSource {
                 if (loaded != null) {
                     return loaded;
                 }
-                return name.startsWith(PACKAGE) && !name.equals(Hunt.class.getName())
+                return name.startsWith(PACKAGE)
+                                && !name.equals(Hunt.class.getName())
+                                && findResource(name.replace('.', '/') + ".class") != null
                         ? findClass(name)
                         : super.loadClass(name, resolve);
             }

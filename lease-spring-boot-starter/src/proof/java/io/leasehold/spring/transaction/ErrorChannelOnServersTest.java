@@ -1,6 +1,5 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.transaction.KilledLeadersTest.Database;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -12,6 +11,6 @@ class ErrorChannelOnServersTest {
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB"})
     void aClosedConnectionIsARefusal(Database server) throws Exception {
-        new ErrorChannelTest().assertRefusedAfterTakeover(FencingOnServersTest.newDatabase(server));
+        new ErrorChannelTest().assertRefusedAfterTakeover(server.create());
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.transaction.KilledLeadersTest.Database;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +31,7 @@ class FailedEventsOnServersTest extends FailedEventsTest {
 
     @Override
     String newDatabase() throws SQLException {
-        return FencingOnServersTest.newDatabase(Database.POSTGRESQL);
+        return Database.POSTGRESQL.create();
     }
 
     /** The database rolls back the transaction that has changed fewer rows. */
@@ -58,7 +57,7 @@ class FailedEventsOnServersTest extends FailedEventsTest {
     @ParameterizedTest
     @EnumSource(names = {"MARIADB", "MYSQL"})
     void aBatchLosesNoEventInADeadlock(Database server) throws Exception {
-        String url = FencingOnServersTest.newDatabase(server);
+        String url = server.create();
         AtomicBoolean once = new AtomicBoolean(true);
         lead(url, leader -> {
             handle(leader, List.of(1, 2, 3), event -> {
@@ -75,7 +74,7 @@ class FailedEventsOnServersTest extends FailedEventsTest {
     @ParameterizedTest
     @EnumSource(names = {"MARIADB", "MYSQL"})
     void aDeadlockThatTheWorkCatchesMovesNoPosition(Database server) throws Exception {
-        String url = FencingOnServersTest.newDatabase(server);
+        String url = server.create();
         lead(url, leader -> {
             // These keep the earlier rows, and so fail no event.
             reading().handle("1", () -> {
@@ -122,7 +121,7 @@ class FailedEventsOnServersTest extends FailedEventsTest {
 
     @Test
     void aDeadlockThatAJobCatchesCommitsNoCheckpoint(CapturedOutput log) throws Exception {
-        String url = FencingOnServersTest.newDatabase(Database.MARIADB);
+        String url = Database.MARIADB.create();
         OrderApplication.lead(
                 OrderApplication.runner(url)
                         .withUserConfiguration(Scheduling.class)

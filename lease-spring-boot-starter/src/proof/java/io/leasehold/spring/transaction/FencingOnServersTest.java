@@ -6,21 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.arjuna.ats.internal.jta.transaction.arjunacore.TransactionManagerImple;
-import com.arjuna.ats.internal.jta.transaction.arjunacore.TransactionSynchronizationRegistryImple;
-import io.agroal.api.configuration.supplier.AgroalDataSourceConfigurationSupplier;
-import io.agroal.narayana.NarayanaTransactionIntegration;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.TestClock;
-import io.leasehold.spring.transaction.KilledLeadersTest.Database;
 import io.leasehold.state.StateFenceException;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.Table;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.jdbc.DatabaseDriver;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
@@ -42,44 +34,14 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
-import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
-import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Second pools, JTA and frozen leaders on real databases. */
 class FencingOnServersTest {
-    @BeforeAll
-    static void keepNarayanasFilesInTheBuildDirectory() {
-        System.setProperty("ObjectStoreEnvironmentBean.objectStoreDir", "target/narayana");
-        System.setProperty("CoordinatorEnvironmentBean.transactionStatusManagerEnable", "false");
-        System.setProperty(
-                "CoreEnvironmentBean.processImplementationClassName",
-                "com.arjuna.ats.internal.arjuna.utils.UuidProcessId");
-    }
-
-    static String newDatabase(Database server) throws SQLException {
-        String name = "orders_" + UUID.randomUUID().toString().substring(0, 8);
-        new JdbcTemplate(new DriverManagerDataSource(server.url())).execute("create database " + name);
-        return server.url().replaceFirst("/\\w+\\?", "/" + name + "?");
-    }
-
-    private static DataSource xaPool(String url) {
-        AgroalDataSourceConfigurationSupplier settings = new AgroalDataSourceConfigurationSupplier();
-        settings.connectionPoolConfiguration()
-                .maxSize(6)
-                .transactionIntegration(new NarayanaTransactionIntegration(
-                        new TransactionManagerImple(), new TransactionSynchronizationRegistryImple()))
-                .connectionFactoryConfiguration()
-                .jdbcUrl(url)
-                .connectionProviderClassName(DatabaseDriver.fromJdbcUrl(url).getXaDataSourceClassName());
-        return new io.agroal.pool.DataSource(settings.get());
-    }
-
     private static ApplicationContextRunner withJta(ApplicationContextRunner runner) {
-        return runner.withBean(
-                JtaTransactionManager.class, () -> new JtaTransactionManager(new TransactionManagerImple()));
+        return runner.withBean(JtaTransactionManager.class, Jta::transactionManager);
     }
 
     /** The successor stores the order that the leader's open transaction has inserted. */
@@ -101,22 +63,22 @@ class FencingOnServersTest {
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
     void aSuccessorDoesNotWaitForTheKeysOfAFrozenLeader(Database server) throws Exception {
-        String url = newDatabase(server);
+        String url = server.create();
         lead(runner(url), leader -> assertTakeoverFromFrozenLeader(leader, url));
     }
 
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
     void aSuccessorDoesNotWaitForTheKeysOfAFrozenJtaTransaction(Database server) throws Exception {
-        String url = newDatabase(server);
-        lead(withJta(runner(() -> xaPool(url), url)), leader -> assertTakeoverFromFrozenLeader(leader, url));
+        String url = server.create();
+        lead(withJta(runner(() -> Jta.xaPool(url), url)), leader -> assertTakeoverFromFrozenLeader(leader, url));
     }
 
     /** Snapshot isolation is the default of MariaDB 11.6.2 and later. */
     @ParameterizedTest
     @ValueSource(strings = {"jdbc:mariadb:", "jdbc:mysql:"})
     void aCheckpointOfAnotherThreadFailsNoTransactionOnMariaDb(String driver) throws Exception {
-        String url = newDatabase(Database.MARIADB).replace("jdbc:mariadb:", driver)
+        String url = Database.MARIADB.create().replace("jdbc:mariadb:", driver)
                 + "&sessionVariables=innodb_snapshot_isolation=1";
         lead(runner(url), leader -> {
             Runnable commitMeanwhile = () -> {
@@ -142,7 +104,7 @@ class FencingOnServersTest {
     @Test
     void aHealthyLeadersTransactionMayLastLongerThanTheTtl() throws Exception {
         TestClock clock = TestClock.stopped();
-        lead(runner(newDatabase(Database.POSTGRESQL)).withInitializer(clock::applyTo), leader -> {
+        lead(runner(Database.POSTGRESQL.create()).withInitializer(clock::applyTo), leader -> {
             Lease term = leader.context().getBean(LeaderLease.class).current().orElseThrow();
             leader.store(1, () -> {
                 for (int i = 0; i < 6; i++) {
@@ -160,7 +122,7 @@ class FencingOnServersTest {
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
     void aSecondPoolIsFenced(Database server) throws Exception {
-        String url = newDatabase(server);
+        String url = server.create();
         lead(
                 runner(() -> new DriverManagerDataSource(url), url)
                         .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
@@ -173,18 +135,18 @@ class FencingOnServersTest {
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
     void jtaWithOneXaDataSourceIsFenced(Database server) throws Exception {
-        String url = newDatabase(server);
+        String url = server.create();
         lead(
                 withJta(runner(url))
-                        .withBean(DataSource.class, () -> xaPool(url))
+                        .withBean(DataSource.class, () -> Jta.xaPool(url))
                         .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
                 OrderApplication::assertFenced);
     }
 
     @Test
     void aCallbackOfAnInnerJtaTransactionIsNoPartOfTheSuspendedOne() throws Exception {
-        String url = newDatabase(Database.POSTGRESQL);
-        lead(withJta(runner(() -> xaPool(url), url)).withBean(CheckpointOrderTest.Listener.class), leader -> {
+        String url = Database.POSTGRESQL.create();
+        lead(withJta(runner(() -> Jta.xaPool(url), url)).withBean(CheckpointOrderTest.Listener.class), leader -> {
             TransactionTemplate transactions =
                     new TransactionTemplate(leader.context().getBean(JtaTransactionManager.class));
             transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
@@ -212,23 +174,14 @@ class FencingOnServersTest {
         }
     }
 
-    private static LocalContainerEntityManagerFactoryBean hibernateOnJta(DataSource pool) {
-        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
-        factory.setJtaDataSource(pool);
-        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        factory.setManagedTypes(PersistenceManagedTypes.of(Order.class.getName()));
-        factory.setJpaPropertyMap(Map.of("hibernate.transaction.jta.platform", "Narayana"));
-        return factory;
-    }
-
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB"})
     void jtaWithHibernateIsFenced(Database server) throws Exception {
-        String url = newDatabase(server);
-        DataSource pool = xaPool(url);
+        String url = server.create();
+        DataSource pool = Jta.xaPool(url);
         lead(
                 withJta(runner(() -> pool, url))
-                        .withBean(LocalContainerEntityManagerFactoryBean.class, () -> hibernateOnJta(pool))
+                        .withBean(LocalContainerEntityManagerFactoryBean.class, () -> Jta.hibernate(pool, Order.class))
                         .withPropertyValues("lease.jdbc.abort-stale-transactions=false"),
                 leader -> {
                     EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(
@@ -254,7 +207,7 @@ class FencingOnServersTest {
     @ValueSource(booleans = {true, false})
     void aPoolThatJtaDoesNotManageIsReported(boolean autoCommit) throws Exception {
         lead(
-                withJta(runner(newDatabase(Database.POSTGRESQL)))
+                withJta(runner(Database.POSTGRESQL.create()))
                         .withPropertyValues("spring.datasource.hikari.auto-commit=" + autoCommit),
                 leader -> {
                     assertThat(leader.health()).isEqualTo("not fenced: " + NotFenced.NOT_ENLISTED.reason());
@@ -266,10 +219,10 @@ class FencingOnServersTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aMysqlConnectionReturnsToItsPoolWithoutTagOrTimeout(boolean jta) throws Exception {
-        String url = newDatabase(Database.MYSQL);
+        String url = Database.MYSQL.create();
         String ofThisDatabase =
                 " in (select thread_id from performance_schema.threads where processlist_db = database())";
-        lead(jta ? withJta(runner(() -> xaPool(url), url)) : runner(url), leader -> {
+        lead(jta ? withJta(runner(() -> Jta.xaPool(url), url)) : runner(url), leader -> {
             Supplier<List<?>> tags = () -> leader.jdbc()
                     .queryForList(
                             "select 1 from performance_schema.metadata_locks where object_name like 'leasehold-%' and owner_thread_id"
@@ -289,8 +242,6 @@ class FencingOnServersTest {
 
     @Test
     void theSchemaIsCreatedOnMariadbThroughTheDriverOfMysql() throws Exception {
-        lead(
-                runner(newDatabase(Database.MARIADB).replace("jdbc:mariadb", "jdbc:mysql")),
-                OrderApplication::assertFenced);
+        lead(runner(Database.MARIADB.create().replace("jdbc:mariadb", "jdbc:mysql")), OrderApplication::assertFenced);
     }
 }

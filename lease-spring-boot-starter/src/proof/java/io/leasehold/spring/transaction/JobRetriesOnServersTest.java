@@ -6,7 +6,6 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Work;
-import io.leasehold.spring.transaction.KilledLeadersTest.Database;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,7 +43,7 @@ class JobRetriesOnServersTest {
         "MYSQL, false"
     })
     void aRunThatLosesItsConnectionCommitsOnceInTheSameTerm(Database server, boolean inStatement) throws Exception {
-        String url = FencingOnServersTest.newDatabase(server);
+        String url = server.create();
         JdbcTemplate admin = new JdbcTemplate(new DriverManagerDataSource(url));
         admin.execute("create table runs (time varchar(40))");
         boolean isPostgres = server == Database.POSTGRESQL;

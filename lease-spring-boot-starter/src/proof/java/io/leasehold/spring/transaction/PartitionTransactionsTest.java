@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.partition.Partition;
 import io.leasehold.spring.PartitionedApplication;
 import io.leasehold.spring.PartitionedApplication.Work;
-import io.leasehold.spring.transaction.KilledLeadersTest.Database;
 import io.leasehold.state.StateFenceException;
 import java.util.List;
 import java.util.Map;
@@ -85,7 +84,7 @@ class PartitionTransactionsTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void transactionsOnPartitionsWithRecordsDoNotConflictAtRepeatableRead(boolean records) throws Exception {
-        String url = FencingOnServersTest.newDatabase(Database.POSTGRESQL);
+        String url = Database.POSTGRESQL.create();
         try (PartitionedApplication application = working(url, 2, "lease.partition-records=" + records)) {
             List<Throwable> failures = transact(
                     application,
@@ -106,7 +105,7 @@ class PartitionTransactionsTest {
     @ValueSource(booleans = {true, false})
     void anOldOwnersTransactionIsRolledBackAfterAnotherInstanceHasBegunThePartition(boolean withCheckpoint)
             throws Exception {
-        String url = FencingOnServersTest.newDatabase(Database.POSTGRESQL);
+        String url = Database.POSTGRESQL.create();
         try (PartitionedApplication old =
                 working(url, 2, NO_ABORT, "lease.renew-interval=15m", "lease.jdbc.notices=false")) {
             List<Throwable> failures = transact(
@@ -133,7 +132,7 @@ class PartitionTransactionsTest {
 
     @Test
     void aDeletedStateTableIsDownUntilTheRemedyIsFollowed() throws Exception {
-        String url = FencingOnServersTest.newDatabase(Database.POSTGRESQL);
+        String url = Database.POSTGRESQL.create();
         try (PartitionedApplication first = working(url, 2);
                 PartitionedApplication second = working(url, 1)) {
             first.awaitHeld(1);

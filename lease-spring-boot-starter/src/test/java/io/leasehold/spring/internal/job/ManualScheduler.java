@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Delayed;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -26,7 +27,7 @@ import org.springframework.scheduling.support.SimpleTriggerContext;
 @NullMarked
 public final class ManualScheduler extends Clock implements TaskScheduler, SchedulingConfigurer {
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
-    private final List<RuntimeException> failures = new CopyOnWriteArrayList<>();
+    private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private final ZoneId zone;
     private volatile Instant now;
     private boolean drops;
@@ -57,19 +58,29 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
         runUntil(now);
     }
 
+    /** Hands the first task that is due to another thread. Returns false if there is none. */
+    public boolean dispatchNext(Executor threads) {
+        Optional<Task> due = due(now);
+        due.ifPresent(task -> {
+            task.dispatched = true;
+            threads.execute(task::run);
+        });
+        return due.isPresent();
+    }
+
     /** Like an executor that rejects one task. */
     public void dropNextCall() {
         drops = true;
     }
 
     /** What the tasks have thrown. */
-    public List<RuntimeException> failures() {
+    public List<Throwable> failures() {
         return failures;
     }
 
     private Optional<Task> due(Instant end) {
         return tasks.stream()
-                .filter(task -> !task.isDone() && !task.time.isAfter(end))
+                .filter(task -> !task.isDone() && !task.dispatched && !task.time.isAfter(end))
                 .min(Comparator.comparing(task -> task.time));
     }
 
@@ -145,6 +156,7 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
         private final Runnable action;
         private final UnaryOperator<Instant> next;
         private volatile Instant time;
+        private volatile boolean dispatched;
 
         Task(Runnable action, Instant time, UnaryOperator<Instant> next) {
             this.action = action;
@@ -153,12 +165,14 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
         }
 
         void run() {
-            now = time.isAfter(now) ? time : now;
+            if (time.isAfter(now)) {
+                now = time;
+            }
             try {
                 if (!drops) {
                     action.run();
                 }
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 failures.add(e);
             }
             drops = false;
@@ -167,6 +181,7 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
                 tasks.remove(this);
             } else {
                 time = following;
+                dispatched = false;
             }
         }
 

@@ -1,0 +1,63 @@
+package io.leasehold.spring.simulation;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/** What a scenario is made of. */
+enum Choice {
+    CRON(Kind.WORK),
+    LONG_CRON(Kind.WORK),
+    CRON_CATCH_UP(Kind.WORK),
+    LONG_CRON_CATCH_UP(Kind.WORK),
+    INTERVAL(Kind.WORK),
+    LONG_INTERVAL(Kind.WORK),
+    INTERVAL_CATCH_UP(Kind.WORK),
+    LONG_INTERVAL_CATCH_UP(Kind.WORK),
+    STREAM(Kind.WORK),
+    LISTENER(Kind.WORK),
+    FOR_EACH(Kind.WORK),
+    PARTITION_STREAM(Kind.WORK),
+
+    REQUIRES_NEW(Kind.AROUND),
+    AFTER_COMMIT(Kind.AROUND),
+    RETRYABLE(Kind.AROUND),
+    ASYNC(Kind.AROUND),
+    NESTED(Kind.AROUND),
+    NESTED_ON_ANOTHER_THREAD(Kind.AROUND),
+    REPEATABLE_READ(Kind.AROUND),
+
+    /** It has a job of its own, and the stream follows it. */
+    SECOND_LEASE(Kind.AROUND),
+
+    DEPLOY(Kind.EVENT),
+
+    /** Spring doesn't wait for the work, and interrupts it. */
+    HASTY_DEPLOY(Kind.EVENT),
+    STEP_DOWN(Kind.EVENT),
+    CRASH(Kind.EVENT),
+    FREEZE(Kind.EVENT),
+    RESTART(Kind.EVENT),
+    SHORT_OUTAGE(Kind.EVENT),
+    LONG_OUTAGE(Kind.EVENT),
+    LOST_ANSWER(Kind.EVENT),
+    SOURCE_DOWN(Kind.EVENT),
+    THROW_CHECKED(Kind.EVENT),
+    THROW_UNCHECKED(Kind.EVENT),
+    THROW_ERROR(Kind.EVENT);
+
+    enum Kind {
+        WORK,
+        AROUND,
+        EVENT
+    }
+
+    final Kind kind;
+
+    Choice(Kind kind) {
+        this.kind = kind;
+    }
+
+    static List<Choice> of(Kind kind) {
+        return Stream.of(values()).filter(choice -> choice.kind == kind).toList();
+    }
+}

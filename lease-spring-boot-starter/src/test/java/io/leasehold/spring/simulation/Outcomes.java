@@ -1,0 +1,115 @@
+package io.leasehold.spring.simulation;
+
+import java.util.List;
+import java.util.Set;
+import java.util.BitSet;
+import java.util.stream.Stream;
+import io.leasehold.spring.simulation.History.Attempt;
+import io.leasehold.spring.simulation.Platform.Guarantee;
+/** What has become of each attempt, and what the manual allows to go wrong with it. */
+final class Outcomes {
+    /** How long it takes to write a record again after a short outage. */
+    private static final int REWRITE = 3;
+
+    /** After these, a term can end without a release, and its work can be cut off. */
+    private static final Set<Choice> SEVERE =
+            Set.of(Choice.CRASH, Choice.FREEZE, Choice.HASTY_DEPLOY, Choice.LONG_OUTAGE);
+
+    /** Only these let work go on after its term. */
+    private static final Set<Choice> OUTLIVED = Set.of(Choice.FREEZE, Choice.LONG_OUTAGE);
+
+    private static final Set<Choice> MILD = Set.of(Choice.SHORT_OUTAGE, Choice.LOST_ANSWER);
+    private static final Set<Choice> PLANNED = Set.of(Choice.DEPLOY, Choice.STEP_DOWN, Choice.RESTART);
+
+    private final Scenario scenario;
+    private final History history;
+    private final Guarantee guarantee;
+    private final Set<String> rows;
+
+    Outcomes(World world) {
+        this.scenario = world.scenario;
+        this.history = world.history;
+        this.guarantee = scenario.platform().guarantee();
+        this.rows = Set.copyOf(world.database.committed(""));
+    }
+
+    boolean isComplete(Attempt attempt) {
+        return (attempt.returned || guarantee == Guarantee.NONE) && has(attempt, "begin") && has(attempt, "end");
+    }
+
+    boolean has(Attempt attempt, String part) {
+        return rows.contains(attempt.row(part));
+    }
+
+    boolean mayFail(Attempt attempt) {
+        return failsByItself(attempt) || isDisturbed(attempt);
+    }
+
+    /** Work that isn't fenced is repeated if its checkpoint is lost. A job's record is written again if the term goes on. */
+    boolean mayBeRepeated(Attempt attempt) {
+        if (guarantee == Guarantee.FENCED) {
+            return false;
+        }
+        int rewritten = attempt.ended + REWRITE;
+        if (attempt.threwAsTold || !attempt.work.isJob() || history.during(PLANNED, attempt.begun, rewritten)) {
+            return attempt.threwAsTold || isDisturbed(attempt);
+        }
+        return isSevere(attempt.begun, rewritten)
+                || history.during(Set.of(Choice.LOST_ANSWER), attempt.begun, attempt.ended);
+    }
+
+    /** A term that ends doesn't wait for a chain of calls that another lease's work has begun. The chain is told. */
+    boolean mayLoseQueuedCall(Attempt attempt) {
+        int due = attempt.ended + Worker.ASYNC_DELAY;
+        return due >= history.now
+                || isSevere(attempt.begun, due)
+                || history.during(MILD, attempt.begun, due)
+                || (!attempt.work.lease().equals(Work.MAIN) && history.isReported("NotHolderException", attempt.begun, due));
+    }
+
+    /** With catchUp, a run that the store has failed is retried. The record can't tell that for a transaction elsewhere. */
+    boolean mustBeRetried(Attempt run) {
+        boolean failedElsewhere = guarantee == Guarantee.UNFENCED && !run.cutOff && run.ended <= history.now;
+        return run.work.catchesUp() && !isComplete(run) && !failsByItself(run) && !failedElsewhere;
+    }
+
+    /** The back-off doubles, so the pause after a failed item can be as long as the time since the last good one. */
+    BitSet pauses(List<Attempt> attempts) {
+        BitSet pauses = new BitSet();
+        int good = 0;
+        for (Attempt attempt : attempts) {
+            int ended = Math.min(attempt.ended, history.now);
+            if (mayFail(attempt)) {
+                pauses.set(ended, ended + Math.max(0, ended - good));
+            } else {
+                good = ended;
+            }
+        }
+        return pauses;
+    }
+
+    /** Whether only the work or its source may have failed recently. */
+    boolean isQuiet(int time) {
+        return Stream.of(SEVERE, MILD, PLANNED).noneMatch(events -> history.during(events, time - 2 * Checker.MAX_VACANCY, time));
+    }
+
+    boolean mayOverlap(Attempt attempt, Attempt later) {
+        return history.during(OUTLIVED, attempt.begun, later.begun);
+    }
+
+    /** Whether a term may have ended without a release. */
+    boolean isSevere(int from, int to) {
+        return history.during(SEVERE, from, to);
+    }
+
+    /** At repeatable read, a concurrent checkpoint fails a commit on two of the databases. */
+    private boolean failsByItself(Attempt attempt) {
+        boolean mayConflict = scenario.has(Choice.REPEATABLE_READ) && scenario.platform().name().matches("H2|POSTGRESQL.*");
+        boolean mayBeFenced = attempt.metHandOver && scenario.has(Choice.NESTED) && !attempt.work.lease().equals(Work.MAIN);
+        return attempt.threwAsTold || (attempt.returned && !isComplete(attempt) && (mayConflict || mayBeFenced));
+    }
+
+    private boolean isDisturbed(Attempt attempt) {
+        return isSevere(attempt.begun, attempt.ended) || history.during(MILD, attempt.begun, attempt.ended);
+    }
+}
