@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -115,11 +116,13 @@ class InterruptedCallersTest {
     @Test
     void interruptsOfTheThreadsThatRenewEndNoTerm() {
         lead();
-        await().pollInterval(Duration.ofMillis(5)).during(Duration.ofSeconds(2)).until(() -> {
+        AtomicInteger rounds = new AtomicInteger();
+        await().pollInterval(Duration.ofMillis(5)).until(() -> {
             Thread.getAllStackTraces().keySet().stream()
                     .filter(thread -> thread.getName().startsWith("lease-"))
                     .forEach(Thread::interrupt);
-            return lease.isHeld();
+            assertThat(lease.requireEpoch()).isEqualTo(1);
+            return rounds.incrementAndGet() == 300;
         });
         Instant before = Objects.requireNonNull(lease.status().lastConfirmed());
         await().until(() -> !before.equals(lease.status().lastConfirmed()));

@@ -2,9 +2,9 @@ package io.leasehold.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.SteppedLeases;
@@ -161,7 +161,9 @@ class DatabaseTransactionsTest {
                 });
                 if (!onlyFenced) {
                     successor.start();
-                    await().during(Duration.ofMillis(200)).until(successor::isAlive);
+                    Briefly.watch(
+                            Duration.ofMillis(200),
+                            () -> assertThat(successor.isAlive()).isTrue());
                 }
                 transaction.commit();
                 assertThat(joined.ended(true)).isTrue();

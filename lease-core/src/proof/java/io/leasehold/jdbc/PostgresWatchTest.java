@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.faults.FaultProxy;
@@ -93,7 +94,7 @@ class PostgresWatchTest {
             LeaseRecord claimed = write(holder, claim("a", 1));
             await().until(() -> notices.get() == 2);
             LeaseRecord kept = write(holder, renewed(claimed));
-            await().during(QUIET).until(() -> notices.get() == 2);
+            Briefly.watch(QUIET, () -> assertThat(notices).hasValue(2));
             write(holder, released(kept));
             await().until(() -> notices.get() == 3);
         }
@@ -106,7 +107,7 @@ class PostgresWatchTest {
             write(holder, claim("a", 5));
             await().until(() -> notices.get() == 2);
             assertThat(holder.replace(standby.read(), claim("b", 5))).isEqualTo(WriteOutcome.SUPERSEDED);
-            await().during(QUIET).until(() -> notices.get() == 2);
+            Briefly.watch(QUIET, () -> assertThat(notices).hasValue(2));
         }
     }
 
@@ -118,7 +119,7 @@ class PostgresWatchTest {
                 Closeable others = listening(other, new AtomicInteger());
                 Closeable watch = listening(standby, notices)) {
             write(other, claim("a", 1));
-            await().during(QUIET).until(() -> notices.get() == 1);
+            Briefly.watch(QUIET, () -> assertThat(notices).hasValue(1));
         }
     }
 
@@ -128,7 +129,7 @@ class PostgresWatchTest {
                 Closeable watch = listening(standby, notices)) {
             proxy.down();
             LeaseRecord claimed = write(holder, claim("a", 1));
-            await().during(QUIET).until(() -> notices.get() == 1);
+            Briefly.watch(QUIET, () -> assertThat(notices).hasValue(1));
             proxy.up();
             await().ignoreExceptions().until(() -> standby.read().epoch() == 1);
             await().until(() -> notices.get() == 2);
@@ -140,9 +141,10 @@ class PostgresWatchTest {
     @Test
     void aWatchTakesNoConnectionAndListensOnceTheLeaseHasOne() throws Exception {
         try (Closeable watch = standby.watch(notices::incrementAndGet)) {
-            await().during(QUIET)
-                    .until(() ->
-                            notices.get() == 0 && pool.getHikariPoolMXBean().getTotalConnections() == 0);
+            Briefly.watch(QUIET, () -> {
+                assertThat(notices).hasValue(0);
+                assertThat(pool.getHikariPoolMXBean().getTotalConnections()).isZero();
+            });
             assertThat(standby.read().epoch()).isZero();
             await().until(() -> notices.get() == 1);
             assertThat(pool.getHikariPoolMXBean().getTotalConnections()).isOne();
@@ -187,7 +189,7 @@ class PostgresWatchTest {
                 Closeable second = other.watch(notices::incrementAndGet)) {
             assertThat(quiet.read().epoch()).isZero();
             assertThat(other.read().epoch()).isZero();
-            await().during(Duration.ofMillis(1500)).until(() -> notices.get() == 0);
+            Briefly.watch(Duration.ofMillis(1500), () -> assertThat(notices).hasValue(0));
         }
     }
 

@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.SteppedLeases;
@@ -93,7 +94,7 @@ class KubernetesWatchTest {
         watch.close();
         int before = notices.get();
         write(holder, renewed(record));
-        await().during(Duration.ofMillis(300)).until(() -> notices.get() == before);
+        Briefly.watch(Duration.ofMillis(300), () -> assertThat(notices).hasValue(before));
     }
 
     @Test
@@ -119,7 +120,7 @@ class KubernetesWatchTest {
                 .filteredOn(request -> request.path().contains(name))
                 .allMatch(request -> request.path().contains("fieldSelector=metadata.name%3D" + name));
         write(api.lease(MockApiServer.newName()), claim("a", 1));
-        await().during(Duration.ofMillis(300)).until(() -> notices.get() == 0);
+        Briefly.watch(Duration.ofMillis(300), () -> assertThat(notices).hasValue(0));
         watch.close();
     }
 

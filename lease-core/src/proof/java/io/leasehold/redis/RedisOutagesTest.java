@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.SteppedLeases;
 import io.leasehold.file.LogCapture;
@@ -161,7 +162,7 @@ class RedisOutagesTest {
         server.pause();
         time.pass(RENEW);
         // Gives the renewal time to reach the paused server.
-        await().during(Duration.ofMillis(100)).until(lease::isHeld);
+        Briefly.watch(Duration.ofMillis(100), () -> assertThat(lease.isHeld()).isTrue());
         time.pass(pause.minus(RENEW));
         server.resume();
         time.waitFor(lease);
@@ -294,7 +295,7 @@ class RedisOutagesTest {
         await().until(() -> notices.get() == 2);
         server.close();
         server.start();
-        await().during(Duration.ofMillis(300)).until(() -> notices.get() == 2);
+        Briefly.watch(Duration.ofMillis(300), () -> assertThat(notices).hasValue(2));
         await().ignoreExceptions().until(() -> watched.read().record() == null);
         await().until(() -> notices.get() == 3);
         assertThat(writing.replace(firstLook(writing), renewed(record))).isEqualTo(WriteOutcome.CONFIRMED);
@@ -365,8 +366,10 @@ class RedisOutagesTest {
             server.close();
             time.pass(TTL.multipliedBy(2));
             // Lettuce would reconnect in real time.
-            await().during(Duration.ofMillis(500)).until(() -> true);
-            assertThat(log.loggers()).isNotEmpty().allMatch(name -> name.startsWith("io.leasehold."));
+            Briefly.watch(
+                    Duration.ofMillis(500),
+                    () -> assertThat(log.loggers()).allMatch(name -> name.startsWith("io.leasehold.")));
+            assertThat(log.loggers()).isNotEmpty();
         }
     }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.LeaseStatus;
 import io.leasehold.NotHolderException;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
@@ -13,9 +14,15 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -125,6 +132,20 @@ class RedisSentinelTest {
                         && stateOf(replica).equals("18"));
     }
 
+    /** Both may lead for a moment after a failover, so only the renewals of a single leader count. */
+    private static void awaitOneLeader(LeaderLease one, LeaderLease other) {
+        Map<Long, Set<@Nullable Instant>> confirmations = new HashMap<>();
+        await().until(() -> {
+            LeaseStatus status = (one.isHeld() ? one : other).status();
+            if (one.isHeld() == other.isHeld()) {
+                return false;
+            }
+            Set<@Nullable Instant> ofTerm = confirmations.computeIfAbsent(status.epoch(), epoch -> new HashSet<>());
+            ofTerm.add(status.lastConfirmed());
+            return ofTerm.size() > 3;
+        });
+    }
+
     @Test
     void sentinelsAreAskedForTheMasterAndTheLeaseFollowsItWithItsState() {
         LeaderLease first = contender("first");
@@ -135,7 +156,7 @@ class RedisSentinelTest {
         awaitTheReplicaAsMaster();
         awaitCommitThatIsKept(first, second);
         awaitServer().until(() -> master.command("INFO", "replication").contains("role:slave"));
-        await().during(RENEW.multipliedBy(3)).until(() -> first.isHeld() != second.isHeld());
+        awaitOneLeader(first, second);
         LeaderLease leader = first.isHeld() ? first : second;
         await().until(() -> commits(leader, "18"));
         leader.stepDown();
@@ -155,6 +176,6 @@ class RedisSentinelTest {
                 .isEqualTo("+OK");
         awaitTheReplicaAsMaster();
         awaitCommitThatIsKept(first, second);
-        await().during(RENEW.multipliedBy(3)).until(() -> first.isHeld() != second.isHeld());
+        awaitOneLeader(first, second);
     }
 }

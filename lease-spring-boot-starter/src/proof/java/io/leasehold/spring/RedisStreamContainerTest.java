@@ -46,7 +46,8 @@ class RedisStreamContainerTest {
             replica.lease().stepDown();
             await().until(() -> !streams.isRunning());
             assertThat(replica.listeners().inFlight()).isEqualTo(1);
-            await().during(Duration.ofMillis(300)).until(() -> replica.lease().isHeld() && !other.isHeld());
+            Renewals.awaitSome(replica.lease());
+            assertThat(other.isHeld()).isFalse();
             assertThat(reading.cancelled).hasPositiveValue();
 
             reading.active = false;

@@ -11,7 +11,6 @@ import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -152,7 +151,8 @@ class IntegrationEndpointsTest {
 
             replica.lease().stepDown();
             await().until(() -> !feed.isRunning());
-            await().during(Duration.ofMillis(300)).until(() -> replica.lease().isHeld() && !other.isHeld());
+            Renewals.awaitSome(replica.lease());
+            assertThat(other.isHeld()).isFalse();
 
             proceed.countDown();
             await().until(other::isHeld);
@@ -199,8 +199,9 @@ class IntegrationEndpointsTest {
         try (Replica replica = start("orders", context -> registerPoller(context, new AtomicInteger()))) {
             join(begun);
             replica.lease().stepDown();
-            await().during(Duration.ofMillis(300))
-                    .until(() -> replica.listeners().inFlight() == 1);
+            Renewals.awaitSome(replica.lease());
+            assertThat(replica.listeners().inFlight()).isOne();
+            assertThat(handled).isEmpty();
             proceed.countDown();
             await().until(() -> replica.listeners().stage() == Stage.HELD_BACK);
             assertThat(handled).isNotEmpty();
@@ -265,7 +266,8 @@ class IntegrationEndpointsTest {
                 .withBean(AnnotatedSource.class)
                 .run(context -> {
                     AnnotatedSource source = context.getBean(AnnotatedSource.class);
-                    await().during(Duration.ofMillis(300)).until(() -> source.polls.get() == 0);
+                    Renewals.awaitSome(other);
+                    assertThat(source.polls).hasValue(0);
                     other.close();
                     await().until(() -> source.polls.get() > 0);
                 });

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -140,7 +141,8 @@ public class LeaderLifecycleTest {
 
         CompletableFuture<Void> closed = CompletableFuture.runAsync(replica::close);
         await().until(() -> !stopped.isEmpty());
-        await().during(Duration.ofMillis(300)).until(() -> !released());
+        Renewals.awaitSome(replica.lease());
+        assertThat(released()).isFalse();
 
         stopped.forEach(Runnable::run);
         closed.join();
@@ -302,7 +304,9 @@ public class LeaderLifecycleTest {
             replica.context().stop();
             replica.context().start();
             await().until(() -> !container.isRunning());
-            await().during(Duration.ofMillis(500)).until(() -> !container.isRunning());
+            int starts = Collections.frequency(container.calls(), "start");
+            Renewals.awaitSome(other);
+            assertThat(container.calls()).filteredOn("start"::equals).hasSize(starts);
             assertThat(replica.events().published()).isEmpty();
         }
     }
@@ -410,8 +414,8 @@ public class LeaderLifecycleTest {
             container.stop();
 
             await().untilAsserted(() -> assertThat(output).contains("listener container was stopped on the leader"));
-            await().during(Duration.ofMillis(500)).until(() -> !container.isRunning());
-            assertThat(replica.lease().isHeld()).isTrue();
+            Renewals.awaitSome(replica.lease());
+            assertThat(container.calls()).containsExactly("start", "stop");
         }
     }
 
@@ -464,7 +468,9 @@ public class LeaderLifecycleTest {
             child.setParent(replica.context());
             child.refresh();
             child.close();
-            await().during(Duration.ofMillis(300)).until(replica.lease()::isHeld);
+            Renewals.awaitSome(replica.lease());
+            assertThat(replica.lease().requireEpoch()).isOne();
+            assertThat(container.calls()).containsExactly("start");
         }
     }
 

@@ -13,7 +13,6 @@ import io.leasehold.NotHolderException;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.store.LeaseStore;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +80,8 @@ class PulsarContainerTest {
             other.start();
             replica.lease().stepDown();
             await().until(() -> !topic.isRunning());
-            await().during(Duration.ofMillis(300)).until(() -> replica.lease().isHeld() && !other.isHeld());
+            Renewals.awaitSome(replica.lease());
+            assertThat(other.isHeld()).isFalse();
 
             proceed.countDown();
             await().until(other::isHeld);

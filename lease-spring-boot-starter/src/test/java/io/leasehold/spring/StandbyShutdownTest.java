@@ -7,7 +7,6 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseStore;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -60,7 +59,8 @@ class StandbyShutdownTest {
         try (Replica standby = startStandby(context -> {})) {
             CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> stop.accept(standby.context()));
             await().until(() -> standby.lease().status().phase() == Phase.CLOSED);
-            await().during(Duration.ofMillis(300)).until(client::isRunning);
+            Renewals.awaitSome(leader);
+            assertThat(client.isRunning()).isTrue();
 
             stopCallback.join().run();
             stopped.join();

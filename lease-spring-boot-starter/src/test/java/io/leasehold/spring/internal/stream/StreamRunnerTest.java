@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -428,7 +429,8 @@ class StreamRunnerTest {
         CompletableFuture<Void> stopped = CompletableFuture.runAsync(stream::stop, Workers.SHARED);
 
         await().until(() -> closed.getCount() == 0);
-        await().during(Duration.ofMillis(700)).until(() -> !stopped.isDone());
+        // Longer than a stop waits for a thread that has no event.
+        assertThatThrownBy(() -> stopped.get(700, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
         proceed.complete(true);
         stopped.join();
         assertThat(interrupted).isFalse();
