@@ -43,6 +43,8 @@ class DemoIT {
                         "-jar",
                         System.getProperty("sample.jar"),
                         "demo",
+                        // Act 4 needs one term to last. With the default of 3 s, a short pause of the machine ends it.
+                        "--ttl=10s",
                         "--patience=5m")
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
