@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseStore;
 import java.io.IOException;
@@ -20,16 +21,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
-import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -135,7 +133,7 @@ class ActuatorTest {
 
     @Test
     void aManagementPortOfItsOwnServesHealthInfoAndMeters() throws Exception {
-        try (Application holder = leading(LEADER, "management.server.port=0")) {
+        try (Application holder = leading(LEADER, "management.server.port=0", BootModules.forActuator("micrometer"))) {
             assertThat(holder.port()).isNotEqualTo(holder.serverPort());
             assertThat(holder.get("/health").body()).contains("\"role\":\"leader\"");
             assertThat(holder.get("/health/leader").statusCode()).isEqualTo(200);
@@ -177,15 +175,8 @@ class ActuatorTest {
 
     /** An application with a web server. */
     static final class Application implements AutoCloseable {
-        /** These would take most of the time of each start. */
-        private static final String UNUSED =
-                ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-                        .filter(name -> name.matches(
-                                "org.springframework.boot.(amqp|artemis|data|devtools|hibernate|integration"
-                                        + "|jdbc|jms|jooq|jpa|kafka|pulsar|rabbitmq)\\..*"))
-                        .collect(Collectors.joining(","));
-
         private final HttpClient client = HttpClient.newHttpClient();
+        private final TestClock clock = TestClock.running();
         private final ConfigurableApplicationContext context;
         private final List<AutoCloseable> alsoClosed = new ArrayList<>();
 
@@ -197,13 +188,14 @@ class ActuatorTest {
                             "lease.renew-interval=5s",
                             "server.port=0",
                             "spring.main.banner-mode=off",
-                            "spring.autoconfigure.exclude=" + UNUSED,
+                            BootModules.forActuator(),
                             // Only the lease and the probes: there are no brokers here.
                             "management.health.defaults.enabled=false",
                             "management.health.lease.enabled=true",
                             "management.endpoint.health.show-details=always",
                             "management.endpoints.web.exposure.include=health,info,prometheus")
                     .properties(properties)
+                    .initializers(clock::applyTo)
                     .initializers(created ->
                             ((GenericApplicationContext) created).registerBean(LeaseStore.class, () -> store))
                     .run();
@@ -216,6 +208,10 @@ class ActuatorTest {
 
         LeaderLease lease() {
             return context.getBean(LeaderLease.class);
+        }
+
+        TestClock clock() {
+            return clock;
         }
 
         <T> T bean(Class<T> type) {

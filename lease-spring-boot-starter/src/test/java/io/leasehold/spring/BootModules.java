@@ -11,6 +11,12 @@ public final class BootModules {
 
     private BootModules() {}
 
+    /** The property that leaves the actuator with its web server, and the modules with these package prefixes. */
+    public static String forActuator(String... modules) {
+        Stream<String> web = Stream.of("actuate", "health", "http", "jackson", "servlet", "tomcat", "web");
+        return only(Stream.concat(web, Stream.of(modules)).toArray(String[]::new));
+    }
+
     /** The property that excludes all modules of Spring Boot except its core and those with these package prefixes. */
     public static String only(String... modules) {
         return ImportCandidates.load(AutoConfiguration.class, BootModules.class.getClassLoader())

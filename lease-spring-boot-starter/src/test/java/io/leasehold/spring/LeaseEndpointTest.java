@@ -78,7 +78,7 @@ class LeaseEndpointTest {
     @Test
     void theJsonTellsOfEachInstanceWhetherItIsReadyIfTheyKnowEachOther() throws Exception {
         String[] known = {
-            "lease.spread=true", "lease.renew-interval=500ms", "lease.state.store=none", "lease.file.path=" + directory
+            "lease.spread=true", "lease.renew-interval=250ms", "lease.state.store=none", "lease.file.path=" + directory
         };
         try (Application leader = leading(known);
                 Application second = standby(known);
@@ -165,8 +165,7 @@ class LeaseEndpointTest {
 
     @Test
     void anInstanceRestsUntilItIsToldToTakePartAgain() throws Exception {
-        try (Application only =
-                leading(WRITABLE, "lease.ttl=2s", "lease.renew-interval=300ms", "lease.drain-timeout=500ms")) {
+        try (Application only = leading(WRITABLE)) {
             only.lease().rest(Duration.ofHours(1));
             await().until(() -> only.lease().status().phase() == Phase.STANDBY);
             assertThat(part(lease(only), "instance"))
@@ -180,7 +179,8 @@ class LeaseEndpointTest {
                     .contains("rests for 600000ms");
             assertThat(post(only, "/lease/orders", "{\"rest\":\"0s\"}").body())
                     .contains("This instance takes part again");
-            await().until(only.lease()::isHeld);
+            assertThat(only.lease().status().resting()).isZero();
+            only.clock().advanceUntil(only.lease()::isHeld);
         }
     }
 
@@ -286,7 +286,6 @@ class LeaseEndpointTest {
         try (Application leader = leading(
                 STATE_WRITABLE,
                 property,
-                BootModules.only("actuate", "health", "http", "jackson", "servlet", "tomcat", "web"),
                 "spring.main.web-application-type=" + type,
                 "management.endpoints.web.path-mapping.leasestate=checkpoints",
                 "lease.state.path=" + directory.resolve("state"))) {

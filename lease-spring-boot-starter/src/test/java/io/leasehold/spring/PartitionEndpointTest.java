@@ -20,6 +20,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 class PartitionEndpointTest {
     private static final String WEB = "spring.main.web-application-type=servlet";
     private static final String WRITABLE = "management.endpoint.leasestate.access=unrestricted";
+    private static final String QUICK = "lease.renew-interval=250ms";
     private static final String FIRST = "/leasestate/feeds/0";
 
     private final String database = PartitionedApplication.newDatabase();
@@ -60,8 +61,9 @@ class PartitionEndpointTest {
 
     @Test
     void anotherInstanceReadsTheCheckpointsAndNamesTheOwner() throws Exception {
-        try (PartitionedApplication owner = working("lease.holder-id=host-1");
-                PartitionedApplication other = PartitionedApplication.start(database, new Work(), WEB, WRITABLE)) {
+        try (PartitionedApplication owner = working("lease.holder-id=host-1", QUICK);
+                PartitionedApplication other =
+                        PartitionedApplication.start(database, new Work(), WEB, WRITABLE, QUICK)) {
             other.awaitHeld(1);
             owner.awaitHeld(1);
             String path =

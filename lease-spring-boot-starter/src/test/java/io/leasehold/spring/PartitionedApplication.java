@@ -12,6 +12,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -63,7 +64,7 @@ public record PartitionedApplication(ConfigurableApplicationContext context) imp
     }
 
     public static PartitionedApplication start(String url, Work work, String... properties) {
-        return new PartitionedApplication(new SpringApplicationBuilder(Configured.class)
+        return new PartitionedApplication(new SpringApplicationBuilder(Configured.class, PatientStores.class)
                 .properties(
                         "lease.leases.feeds.partitions=2",
                         "lease.store=jdbc",
@@ -77,19 +78,16 @@ public record PartitionedApplication(ConfigurableApplicationContext context) imp
                         "spring.main.web-application-type=none",
                         "server.port=0",
                         "management.endpoints.web.exposure.include=*",
-                        BootModules.only(
-                                "actuate",
-                                "health",
-                                "http",
-                                "jackson",
-                                "jdbc",
-                                "servlet",
-                                "tomcat",
-                                "transaction",
-                                "web"))
+                        modules(List.of(properties)))
                 .properties(properties)
                 .initializers(created -> ((GenericApplicationContext) created).registerBean(Work.class, () -> work))
                 .run());
+    }
+
+    private static String modules(List<String> properties) {
+        return properties.stream().anyMatch(property -> property.startsWith("spring.main.web-application-type="))
+                ? BootModules.forActuator("jdbc", "transaction")
+                : BootModules.only("health", "jdbc", "transaction");
     }
 
     public Partitions partitions() {

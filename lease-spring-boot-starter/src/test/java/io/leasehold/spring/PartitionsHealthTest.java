@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.spring.PartitionedApplication.Work;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -22,7 +23,8 @@ class PartitionsHealthTest {
     private final Work work = new Work();
 
     private PartitionedApplication start(String... properties) {
-        return PartitionedApplication.start(database, work, properties);
+        Stream<String> all = Stream.concat(Stream.of("lease.renew-interval=250ms"), Stream.of(properties));
+        return PartitionedApplication.start(database, work, all.toArray(String[]::new));
     }
 
     private static void awaitHealth(PartitionedApplication application, Status status, String... details) {

@@ -7,6 +7,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.partition.Partitions;
 import io.leasehold.s3.SeaweedServer;
+import io.leasehold.spring.PatientStores;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
 import java.io.ByteArrayOutputStream;
@@ -85,8 +86,9 @@ class LeaseS3StoreTest {
 
     @Test
     void twoInstancesSharePartitions() {
-        ApplicationContextRunner runner =
-                runner(SeaweedServer.MINIMAL, "lease.leases.feeds.partitions=4", "lease.renew-interval=4s");
+        ApplicationContextRunner runner = runner(
+                        SeaweedServer.MINIMAL, "lease.leases.feeds.partitions=4", "lease.renew-interval=2s")
+                .withBean(PatientStores.class);
         runner.run(first -> runner.run(second -> await().untilAsserted(() -> assertThat(List.of(first, second))
                 .allMatch(context -> context.getBean(Partitions.class).held().size() == 2))));
     }

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
+import io.leasehold.spring.PatientStores;
 import io.leasehold.spring.StarterAutoConfigurations;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -60,6 +61,7 @@ final class Fleet implements AutoCloseable {
                     .and(properties)
                     .applyTo(context);
             clock.applyTo(context);
+            context.registerBean(PatientStores.class);
             context.register(Configurations.getClasses(StarterAutoConfigurations.all()));
         }));
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.LeaderLease;
+import io.leasehold.TestClock;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
@@ -256,19 +257,21 @@ class LeaseJdbcAutoConfigurationTest {
                         "spring.datasource.hikari.connection-timeout=300",
                         "spring.datasource.hikari.initialization-fail-timeout=-1",
                         "lease.ttl=1h",
-                        "lease.renew-interval=1s")
+                        "lease.renew-interval=20s")
+                .withBean(TestClock.class, TestClock::running)
                 .run(context -> {
                     HealthIndicator health = context.getBean("leaseHealthIndicator", HealthIndicator.class);
-                    await().until(() -> Status.DOWN.equals(
+                    TestClock clock = context.getBean(TestClock.class);
+                    clock.advanceUntil(() -> Status.DOWN.equals(
                             Objects.requireNonNull(health.health()).getStatus()));
                     server.set(Server.createTcpServer("-tcpPort", String.valueOf(port), "-ifNotExists")
                             .start());
                     JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
                     LeaderLease lease = context.getBean(LeaderLease.class);
-                    await().until(() ->
-                            String.valueOf(lease.status().lastFailure()).contains("There is no table"));
+                    clock.advanceUntil(
+                            () -> String.valueOf(lease.status().lastFailure()).contains("There is no table"));
                     createTables(jdbc);
-                    await().until(lease::isHeld);
+                    clock.advanceUntilHeld(lease);
                     await().until(() -> Status.UP.equals(
                             Objects.requireNonNull(health.health()).getStatus()));
                 });

@@ -14,6 +14,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.file.FileStores;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseStores;
+import io.leasehold.spring.PatientStores;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
@@ -43,6 +44,7 @@ class PartitionsRestartTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())
+            .withBean(PatientStores.class)
             .withPropertyValues("lease.leases.feeds.partitions=2", "lease.ttl=1h", "lease.renew-interval=1s");
 
     private static Partitions awaitHeld(ApplicationContext context) {

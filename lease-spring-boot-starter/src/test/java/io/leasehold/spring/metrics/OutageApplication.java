@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.TestClock;
+import io.leasehold.spring.BootModules;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -47,7 +48,7 @@ final class OutageApplication implements AutoCloseable {
                         "server.address=127.0.0.1",
                         "server.port=0",
                         "spring.main.banner-mode=off",
-                        "spring.autoconfigure.exclude=org.springframework.boot.devtools.autoconfigure.LocalDevToolsAutoConfiguration",
+                        BootModules.forActuator("micrometer"),
                         "management.health.defaults.enabled=false",
                         "management.health.lease.enabled=true",
                         "management.endpoint.health.show-details=always",

@@ -3,6 +3,7 @@ package io.leasehold.spring.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.spring.BootModules;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -58,7 +59,10 @@ class UnverifiedRenewalsTest {
         try (Connection connection = DriverManager.getConnection(url, "sa", "");
                 Statement sql = connection.createStatement();
                 OutageApplication application = new OutageApplication(
-                        "lease.store=jdbc", "lease.jdbc.initialize-schema=always", "spring.datasource.url=" + url)) {
+                        BootModules.forActuator("micrometer", "jdbc"),
+                        "lease.store=jdbc",
+                        "lease.jdbc.initialize-schema=always",
+                        "spring.datasource.url=" + url)) {
             sql.execute("set lock_timeout 60000");
             application.verifyOutage(
                     () -> sql.execute("alter table lease rename to moved"),

@@ -70,6 +70,8 @@ class SalesforceSubscriberTest {
 
     @Test
     void aHandOverDuringABacklogLosesAndRepeatsNothing() {
+        // On H2, the standby finds the release only when it polls.
+        properties.put("lease.renew-interval", "4s");
         ConfigurableApplicationContext leader = start();
         await(() -> salesforce.openCalls() == 1);
         ConfigurableApplicationContext standby = start();
@@ -286,7 +288,9 @@ class SalesforceSubscriberTest {
                 "spring.datasource.username", "sa",
                 "spring.datasource.hikari.connection-timeout", "600000",
                 "lease.ttl", "1h",
-                "lease.renew-interval", "200ms",
+                // The store's timeout is half of it.
+"lease.renew-interval", "20s",
+"lease.retry-delay", "50ms",
                 "lease.spread", "false",
                 "lease.start-attempts", "1000"));
         all.putAll(properties);

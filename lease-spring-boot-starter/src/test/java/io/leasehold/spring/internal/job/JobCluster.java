@@ -40,6 +40,13 @@ public final class JobCluster implements AutoCloseable {
     /** Long, because the store's timeout is half of it. */
     private static final Duration RENEW_INTERVAL = Duration.ofSeconds(20);
 
+    private static final Class<?>[] AUTO_CONFIGURATIONS = Configurations.getClasses(
+            StarterAutoConfigurations.all(),
+            AutoConfigurations.of(
+                    DataSourceAutoConfiguration.class,
+                    DataSourceTransactionManagerAutoConfiguration.class,
+                    TransactionAutoConfiguration.class));
+
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
     private final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url, "sa", ""));
     private final List<ConfigurableApplicationContext> contexts = new ArrayList<>();
@@ -156,12 +163,7 @@ public final class JobCluster implements AutoCloseable {
         context.registerBean("job", beans[0]);
         List.of(beans).subList(1, beans.length).forEach(context::register);
         context.register(Scheduling.class);
-        context.register(Configurations.getClasses(
-                StarterAutoConfigurations.all(),
-                AutoConfigurations.of(
-                        DataSourceAutoConfiguration.class,
-                        DataSourceTransactionManagerAutoConfiguration.class,
-                        TransactionAutoConfiguration.class)));
+        context.register(AUTO_CONFIGURATIONS);
         return context;
     }
 

@@ -14,6 +14,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.PatientStores;
 import io.leasehold.spring.Replica;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
@@ -67,7 +68,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @ExtendWith(OutputCaptureExtension.class)
 class LeaderStreamTest {
     private static final String[] TWO_LEASES = {"lease.leases.a.ttl=1h", "lease.leases.b.ttl=1h"};
-    private static final String[] PARTITIONS = {"lease.leases.feed.partitions=4", "lease.renew-interval=2s"};
+    private static final String[] PARTITIONS = {"lease.leases.feed.partitions=4", "lease.renew-interval=500ms"};
 
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;USER=sa";
     private final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url));
@@ -105,11 +106,11 @@ class LeaderStreamTest {
                         TransactionAutoConfiguration.class))
                 .withConfiguration(StarterAutoConfigurations.all())
                 .withBean(TestClock.class, TestClock::running)
+                .withBean(PatientStores.class)
                 .withPropertyValues(
                         "spring.application.name=feed",
                         "lease.store=jdbc",
                         "lease.ttl=1h",
-                        // The store's timeout is half of it.
                         "lease.renew-interval=20s",
                         "lease.retry-delay=20ms",
                         "lease.jdbc.initialize-schema=always",
