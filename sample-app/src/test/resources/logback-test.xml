@@ -1,4 +1,4 @@
-<!-- Tests read the log. With -Pproof, the configuration in the core's test jar would print errors only. -->
+<!-- Tests read the log. -->
 <configuration>
   <include resource="org/springframework/boot/logging/logback/defaults.xml"/>
   <include resource="org/springframework/boot/logging/logback/console-appender.xml"/>

@@ -282,17 +282,27 @@ class SalesforceSubscriberTest {
 
     private ConfigurableApplicationContext start() {
         Map<String, Object> all = new HashMap<>(Map.of(
-                "spring.main.banner-mode", "off",
-                "spring.main.lazy-initialization", "true",
-                "spring.datasource.url", url,
-                "spring.datasource.username", "sa",
-                "spring.datasource.hikari.connection-timeout", "600000",
-                "lease.ttl", "1h",
+                "spring.main.banner-mode",
+                "off",
+                "spring.main.lazy-initialization",
+                "true",
+                "spring.datasource.url",
+                url,
+                "spring.datasource.username",
+                "sa",
+                "spring.datasource.hikari.connection-timeout",
+                "600000",
+                "lease.ttl",
+                "1h",
                 // The store's timeout is half of it.
-"lease.renew-interval", "20s",
-"lease.retry-delay", "50ms",
-                "lease.spread", "false",
-                "lease.start-attempts", "1000"));
+                "lease.renew-interval",
+                "20s",
+                "lease.retry-delay",
+                "50ms",
+                "lease.spread",
+                "false",
+                "lease.start-attempts",
+                "1000"));
         all.putAll(properties);
         ConfigurableApplicationContext instance = new SpringApplicationBuilder(SampleApplication.class)
                 .environment(withoutSystemEnvironment())
