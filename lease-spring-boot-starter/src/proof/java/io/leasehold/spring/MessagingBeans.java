@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.integration.AckMode;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
+import com.google.cloud.spring.pubsub.integration.inbound.PubSubMessageSource;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import io.leasehold.spring.MessagingInstance.Work;
 import java.util.function.Consumer;
@@ -12,6 +13,8 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.integration.annotation.ServiceActivator;
 import org.springframework.integration.channel.DirectChannel;
+import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.dsl.Pollers;
 import org.springframework.messaging.Message;
 import org.springframework.stereotype.Component;
 
@@ -36,6 +39,23 @@ final class MessagingBeans {
         @Bean
         DirectChannel input() {
             return new DirectChannel();
+        }
+    }
+
+    /** Fetches 100 messages at once, and handles one after the other. */
+    static class Poller {
+        @Bean
+        IntegrationFlow polled(PubSubTemplate template, Environment settings, Work work) {
+            PubSubMessageSource source =
+                    new PubSubMessageSource(template, settings.getProperty("destination", "orders"));
+            source.setPayloadType(String.class);
+            source.setMaxFetchSize(100);
+            source.setAckMode(settings.getProperty("adapter.ack", AckMode.class, AckMode.AUTO));
+            return IntegrationFlow.from(
+                            source,
+                            adapter -> adapter.poller(Pollers.fixedDelay(50).maxMessagesPerPoll(-1)))
+                    .handle(message -> work.store((String) message.getPayload()))
+                    .get();
         }
     }
 

@@ -32,22 +32,26 @@ import org.springframework.util.ClassUtils;
 /** An application with Spring Integration or Spring Cloud Stream, whose handlers pass each message to {@link Work}. */
 record MessagingInstance(Replica replica, Work work, TestClock clock) implements AutoCloseable {
 
-    /** With a dummy project, no credentials and no environment detection, the client knows only the fake. */
-    static MessagingInstance onPubSub(
-            PubSubServer server, LeaseStore store, List<Class<?>> beans, String... properties) {
+    static MessagingInstance onPubSub(String address, LeaseStore store, List<Class<?>> beans, String... properties) {
         return start(store, beans, context -> {
+            connectToPubSub(context, address);
             TestPropertyValues.of(
-                            "spring.cloud.gcp.pubsub.emulator-host=" + server.address(),
-                            "spring.cloud.gcp.pubsub.project-id=dummy",
                             "spring.cloud.stream.default-binder=pubsub",
                             "spring.cloud.stream.gcp.pubsub.bindings.orders-in-0.consumer.auto-create-resources=false")
                     .and(properties)
                     .applyTo(context);
-            context.registerBean(GcpProjectIdProvider.class, () -> () -> "dummy");
-            context.registerBean(NoCredentialsProvider.class, NoCredentialsProvider::create);
-            context.registerBean(GcpPubSubEmulatorAutoConfiguration.class);
-            context.registerBean(GcpPubSubAutoConfiguration.class);
         });
+    }
+
+    /** With a dummy project, no credentials and no environment detection, the client knows only this address. */
+    static void connectToPubSub(GenericApplicationContext context, String address) {
+        TestPropertyValues.of(
+                        "spring.cloud.gcp.pubsub.emulator-host=" + address, "spring.cloud.gcp.pubsub.project-id=dummy")
+                .applyTo(context);
+        context.registerBean(GcpProjectIdProvider.class, () -> () -> "dummy");
+        context.registerBean(NoCredentialsProvider.class, NoCredentialsProvider::create);
+        context.registerBean(GcpPubSubEmulatorAutoConfiguration.class);
+        context.registerBean(GcpPubSubAutoConfiguration.class);
     }
 
     static MessagingInstance start(
@@ -77,6 +81,15 @@ record MessagingInstance(Replica replica, Work work, TestClock clock) implements
         work.beforeStoring = replica.context().getBean(LeaderService.class)::call;
         clock.advance(Duration.ofHours(2));
         await().until(() -> !replica.lease().isHeld());
+    }
+
+    /** Lets the blocked messages proceed once the shutdown has stopped their source. */
+    void closeAfterTheRunningMessages() {
+        LeaderLifecycle lifecycle = replica.context().getBean(LeaderLifecycle.class);
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(replica::close);
+        await().until(() -> lifecycle.listeners().running().isEmpty());
+        work.proceed();
+        closed.join();
     }
 
     @Override

@@ -36,7 +36,9 @@ class OrderSubscription implements SmartLifecycle, ListenerSource {
 
     // The client nacks the message if this method throws.
     private void receive(BasicAcknowledgeablePubsubMessage message) {
-        if (!running) {
+        // Only set with a dead-letter topic, where each nack costs an attempt.
+        Integer attempt = Subscriber.getDeliveryAttempt(message.getPubsubMessage());
+        if (!running && (attempt == null || attempt == 1)) {
             message.nack(); // prefetched: leave it to the next leader
             return;
         }

@@ -5,6 +5,8 @@ import com.google.protobuf.Empty;
 import com.google.pubsub.v1.AcknowledgeRequest;
 import com.google.pubsub.v1.ModifyAckDeadlineRequest;
 import com.google.pubsub.v1.PubsubMessage;
+import com.google.pubsub.v1.PullRequest;
+import com.google.pubsub.v1.PullResponse;
 import com.google.pubsub.v1.ReceivedMessage;
 import com.google.pubsub.v1.StreamingPullRequest;
 import com.google.pubsub.v1.StreamingPullResponse;
@@ -21,17 +23,21 @@ import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A fake of one Pub/Sub subscription, on loopback. No deadline expires by itself, so a forgotten message stays stuck. */
 final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements AutoCloseable {
-    private record Delivery(String text, Pull pull) {}
+    /** A polled message has no stream. */
+    private record Delivery(String text, @Nullable Pull pull) {}
 
     private final Queue<String> backlog = new ArrayDeque<>();
     private final Map<String, Delivery> outstanding = new HashMap<>();
@@ -39,6 +45,10 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
     private final List<String> acknowledged = new ArrayList<>();
     private final List<Pull> pulls = new ArrayList<>();
     private final Server server;
+    private final Map<String, Integer> attempts = new HashMap<>();
+    private boolean showsAttempts;
+    private CompletableFuture<Boolean> polls = CompletableFuture.completedFuture(true);
+    private int pollRequests;
     private int deliveries;
     private int requests;
     private int denials;
@@ -64,6 +74,30 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
         backlog.addAll(texts);
         deliver();
         return texts;
+    }
+
+    /** As a subscription with a dead-letter policy does. */
+    synchronized void showAttempts() {
+        showsAttempts = true;
+    }
+
+    /** How often the most delivered message was delivered. */
+    synchronized int mostAttempts() {
+        return Collections.max(attempts.values());
+    }
+
+    synchronized int waiting() {
+        return backlog.size();
+    }
+
+    /** Answers no polls until the result is completed. */
+    synchronized CompletableFuture<Boolean> holdPolls() {
+        polls = new CompletableFuture<>();
+        return polls;
+    }
+
+    synchronized int requestedPolls() {
+        return pollRequests;
     }
 
     synchronized List<String> acknowledged() {
@@ -108,6 +142,19 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
     }
 
     @Override
+    public synchronized void pull(PullRequest request, StreamObserver<PullResponse> response) {
+        pollRequests++;
+        PullResponse.Builder batch = PullResponse.newBuilder();
+        while (batch.getReceivedMessagesCount() < request.getMaxMessages() && !backlog.isEmpty()) {
+            batch.addReceivedMessages(next(null));
+        }
+        CompletableFuture<Void> unused = polls.thenRun(() -> {
+            response.onNext(batch.build());
+            response.onCompleted();
+        });
+    }
+
+    @Override
     public synchronized void acknowledge(AcknowledgeRequest request, StreamObserver<Empty> response) {
         request.getAckIdsList().forEach(id -> settle(id, acknowledged));
         answer(response);
@@ -136,7 +183,9 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
     private void settle(String id, Collection<String> target) {
         Delivery delivery = outstanding.remove(id);
         if (delivery != null) {
-            delivery.pull().credit++;
+            if (delivery.pull() != null) {
+                delivery.pull().credit++;
+            }
             target.add(delivery.text());
         }
     }
@@ -145,18 +194,24 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
         for (Pull pull : pulls) {
             StreamingPullResponse.Builder batch = StreamingPullResponse.newBuilder();
             for (; pull.credit > 0 && !backlog.isEmpty(); pull.credit--) {
-                String id = Integer.toString(++deliveries);
-                String text = backlog.remove();
-                outstanding.put(id, new Delivery(text, pull));
-                batch.addReceivedMessages(ReceivedMessage.newBuilder()
-                        .setAckId(id)
-                        .setMessage(
-                                PubsubMessage.newBuilder().setMessageId(id).setData(ByteString.copyFromUtf8(text))));
+                batch.addReceivedMessages(next(pull));
             }
             if (batch.getReceivedMessagesCount() > 0) {
                 pull.responses.onNext(batch.build());
             }
         }
+    }
+
+    private ReceivedMessage next(@Nullable Pull pull) {
+        String id = Integer.toString(++deliveries);
+        String text = backlog.remove();
+        outstanding.put(id, new Delivery(text, pull));
+        int attempt = attempts.merge(text, 1, Integer::sum);
+        return ReceivedMessage.newBuilder()
+                .setAckId(id)
+                .setDeliveryAttempt(showsAttempts ? attempt : 0)
+                .setMessage(PubsubMessage.newBuilder().setMessageId(id).setData(ByteString.copyFromUtf8(text)))
+                .build();
     }
 
     private final class Pull implements StreamObserver<StreamingPullRequest> {

@@ -38,7 +38,7 @@ enum PubSubSetUp {
 
     MessagingInstance start(PubSubServer server, LeaseStore store, String... more) {
         return MessagingInstance.onPubSub(
-                server,
+                server.address(),
                 store,
                 beans,
                 Stream.concat(Stream.of(properties), Stream.of(more)).toArray(String[]::new));

@@ -51,7 +51,7 @@ class PubSubTest {
             assertThat(leader.work().begun).hasValue(THREADS);
             assertThat(leader.work().errors).hasValue(0);
             assertThat(leader.replica().listeners().refusedMessages()).isZero();
-            assertThat(output).doesNotContain("confidential", "follows the lease.");
+            assertThat(output).doesNotContain("confidential", "follows the lease.", "dead-letter");
         }
     }
 

@@ -117,7 +117,7 @@ class StreamBindingsTest {
 
     private MessagingInstance start(Class<?> beans, String... properties) {
         return MessagingInstance.onPubSub(
-                server,
+                server.address(),
                 MemoryStores.lease(),
                 List.of(beans, MessagingBeans.StreamFunction.class),
                 StringUtils.addStringToArray(properties, "lease.listeners=*"));

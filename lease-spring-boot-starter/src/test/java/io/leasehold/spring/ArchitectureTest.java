@@ -136,7 +136,8 @@ class ArchitectureTest {
             onlyKnows("integration", "org.springframework.integration..");
 
     @ArchTest
-    static final ArchRule onlyItsEndpointKnowsPubSub = onlyKnows("integration\\.PubSubEndpoint", "com.google..");
+    static final ArchRule onlyItsEndpointsKnowPubSub =
+            onlyKnows("integration\\.PubSub(Endpoint|Poller)", "com.google..", "io.grpc..");
 
     @ArchTest
     static final ArchRule onlyItsClassesKnowSpringCloudStream =

@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.spring.internal.Waits;
@@ -16,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.Phased;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.integration.endpoint.AbstractEndpoint;
@@ -33,7 +34,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     /** A message that the application never acknowledges keeps a Pub/Sub client from ending for an hour. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    private final BeanFactory beans;
+    private final ApplicationContext context;
     private final boolean matchesWildcard;
     private final Map<AbstractEndpoint, InboundEndpoint> sources = new ConcurrentHashMap<>();
     private volatile List<AbstractEndpoint> endpoints = List.of();
@@ -42,10 +43,10 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     private volatile boolean stoppedConsumers;
 
     /** The lifecycle only identifies the container. */
-    EndpointGroup(String name, SmartLifecycle identity, boolean matchesWildcard, BeanFactory beans) {
+    EndpointGroup(String name, SmartLifecycle identity, boolean matchesWildcard, ApplicationContext context) {
         super(name, identity);
         this.matchesWildcard = matchesWildcard;
-        this.beans = beans;
+        this.context = context;
     }
 
     @Override
@@ -67,6 +68,10 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
 
     final boolean isFollowed() {
         return followed;
+    }
+
+    final LeaderLease followedLease() {
+        return lease();
     }
 
     final boolean isStopping() {
@@ -105,7 +110,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     }
 
     final InboundEndpoint guard(AbstractEndpoint endpoint) {
-        InboundEndpoint source = sources.computeIfAbsent(endpoint, added -> InboundEndpoint.of(added, beans));
+        InboundEndpoint source = sources.computeIfAbsent(endpoint, added -> InboundEndpoint.of(added, this, context));
         source.guard(this);
         return source;
     }
@@ -140,21 +145,26 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     protected void stop(Runnable whenStopped) {
         stopping = true;
         try {
-            stopEndpoints();
+            stopSources();
             awaitFlush();
+            stopConsumers();
         } finally {
             stopping = false;
         }
         whenStopped.run();
     }
 
-    private void stopEndpoints() {
+    private List<AbstractEndpoint> inStopOrder() {
         List<AbstractEndpoint> reversed = new ArrayList<>(endpoints);
         Collections.reverse(reversed);
+        return reversed;
+    }
+
+    private void stopSources() {
         Map<AbstractPollingEndpoint, Long> paused = new HashMap<>();
         try {
             // All sources before the first wait: while one of them runs, the group may never be quiet.
-            for (AbstractEndpoint endpoint : reversed) {
+            for (AbstractEndpoint endpoint : inStopOrder()) {
                 if (endpoint instanceof SourcePollingChannelAdapter poller) {
                     // Its stop would interrupt the current message.
                     paused.put(poller, poller.getMaxMessagesPerPoll());
@@ -168,10 +178,14 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         } finally {
             paused.forEach(AbstractPollingEndpoint::setMaxMessagesPerPoll);
         }
-        reversed.removeIf(InboundEndpoint::isInbound);
-        stoppedConsumers = !reversed.isEmpty();
+    }
+
+    private void stopConsumers() {
+        List<AbstractEndpoint> consumers = inStopOrder();
+        consumers.removeIf(InboundEndpoint::isInbound);
+        stoppedConsumers = !consumers.isEmpty();
         awaitQuiet();
-        reversed.forEach(this::stop);
+        consumers.forEach(this::stop);
     }
 
     private void stop(AbstractEndpoint endpoint) {
@@ -187,12 +201,21 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     private void awaitFlush() {
         long timeoutNs = Math.min(
                 FLUSH_TIMEOUT.toNanos(), lease().settings().drainTimeout().toNanos() / 2);
-        Waits.pollWhile(this::isFlushing, Duration.ofNanos(timeoutNs));
+        long finished;
+        do {
+            finished = finishedPrefetched();
+            awaitQuiet();
+            Waits.pollWhile(this::isFlushing, Duration.ofNanos(timeoutNs));
+        } while (isFlushing() && finishedPrefetched() != finished);
         if (isFlushing()) {
             LOG.warn(
                     "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Ack or nack every message in its handler",
                     name());
         }
+    }
+
+    private long finishedPrefetched() {
+        return sources().stream().mapToLong(InboundEndpoint::finishedPrefetched).sum();
     }
 
     private boolean isFlushing() {

@@ -4,7 +4,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.context.ApplicationContext;
 import org.springframework.integration.StaticMessageHeaderAccessor;
 import org.springframework.integration.acks.AcknowledgmentCallback;
 import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
@@ -18,6 +19,7 @@ import org.springframework.messaging.MessageChannel;
 /** An adapter or gateway that brings messages in. A subclass knows how its broker takes a message back. */
 class InboundEndpoint {
     private static final String INTEGRATION = "org.springframework.integration.";
+    private static final String PUB_SUB = "com.google.cloud.spring.pubsub.integration.inbound.";
 
     private final AbstractEndpoint endpoint;
 
@@ -26,9 +28,15 @@ class InboundEndpoint {
     }
 
     /** Chooses by class name, because the libraries are optional. */
-    static InboundEndpoint of(AbstractEndpoint endpoint, BeanFactory beans) {
-        if (hasClass(endpoint, "com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter")) {
-            return new PubSubEndpoint(endpoint, beans);
+    static InboundEndpoint of(AbstractEndpoint endpoint, EndpointGroup group, ApplicationContext context) {
+        if (hasClass(endpoint, PUB_SUB + "PubSubInboundChannelAdapter")) {
+            return new PubSubEndpoint(endpoint, group, context);
+        }
+        if (endpoint instanceof SourcePollingChannelAdapter poller) {
+            Object source = withoutProxies(poller.getMessageSource());
+            if (hasClass(source, PUB_SUB + "PubSubMessageSource")) {
+                return new PubSubPoller(poller, source);
+            }
         }
         if (isFrom(endpoint, "amqp")) {
             return new RabbitEndpoint(endpoint);
@@ -53,8 +61,13 @@ class InboundEndpoint {
         return Stream.of(modules).anyMatch(module -> hasClass(endpoint, INTEGRATION + module + "."));
     }
 
-    private static boolean hasClass(AbstractEndpoint endpoint, String prefix) {
-        return Stream.<Class<?>>iterate(endpoint.getClass(), Objects::nonNull, Class::getSuperclass)
+    private static Object withoutProxies(Object bean) {
+        Object target = AopProxyUtils.getSingletonTarget(bean);
+        return target == null ? bean : withoutProxies(target);
+    }
+
+    private static boolean hasClass(Object bean, String prefix) {
+        return Stream.<Class<?>>iterate(bean.getClass(), Objects::nonNull, Class::getSuperclass)
                 .anyMatch(type -> type.getName().startsWith(prefix));
     }
 
@@ -130,6 +143,9 @@ class InboundEndpoint {
         throw refusal;
     }
 
+    /** Called for each message that the endpoint sends. */
+    void received(Message<?> message) {}
+
     /** Offers a message that arrives during or after a stop. Returns whether it went back to the source. */
     boolean givesBackPrefetched(Message<?> message) {
         return false;
@@ -154,6 +170,11 @@ class InboundEndpoint {
     /** Whether the stopped endpoint still has acknowledgements to send. */
     boolean isFlushing() {
         return false;
+    }
+
+    /** How many prefetched messages it has let through after its stops. */
+    long finishedPrefetched() {
+        return 0;
     }
 
     private record ErrorGuard(InboundEndpoint source, MessageChannel channel) implements MessageChannel {

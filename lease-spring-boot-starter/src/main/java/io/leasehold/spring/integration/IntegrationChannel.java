@@ -28,6 +28,7 @@ record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageCh
     /** Sends if the lease is held. A message that is refused, here or by its handler, goes back to its source. */
     @Override
     public boolean send(Message<?> message, long timeout) {
+        source.received(message);
         if ((group.isStopping() || !source.isActive()) && source.givesBackPrefetched(message)) {
             return true;
         }

@@ -8,10 +8,19 @@ import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAd
 import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import com.google.pubsub.v1.ProjectSubscriptionName;
+import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.ShutdownRenewals;
+import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.messaging.Message;
@@ -19,16 +28,36 @@ import org.springframework.messaging.Message;
 /**
  * The inbound adapter of Google Cloud Pub/Sub. Its stop only closes the stream, and the client goes on delivering up to 1,000
  * prefetched messages. These are nacked. The first reply to a message counts, so the adapter's later ack has no effect.
+ *
+ * <p>Under a dead-letter policy, each nack costs one of at least five delivery attempts. So only a first delivery is nacked, and a
+ * later one is handled for as long as a stop may take.
  */
 final class PubSubEndpoint extends InboundEndpoint {
+    private static final Logger LOG = LoggerFactory.getLogger(PubSubEndpoint.class);
+    private static final String PREFETCH =
+            "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count";
+    private static final long DEFAULT_PREFETCH = 1000;
+
+    private final EndpointGroup group;
+    private final LeaseRuntime runtime;
+    private final Duration shutdownTimeout;
     private final boolean seesSubscriber;
+    private final AtomicLong finished = new AtomicLong();
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    /** When the current stop got its first prefetched message. */
+    private final AtomicReference<@Nullable Long> stoppedAtNs = new AtomicReference<>();
+
     private volatile @Nullable Subscriber subscriber;
 
-    PubSubEndpoint(AbstractEndpoint endpoint, BeanFactory beans) {
+    PubSubEndpoint(AbstractEndpoint endpoint, EndpointGroup group, ApplicationContext context) {
         super(endpoint);
+        this.group = group;
+        this.runtime = LeaseRuntime.of(context);
+        this.shutdownTimeout = ShutdownRenewals.phaseTimeout(context);
         PubSubInboundChannelAdapter adapter = (PubSubInboundChannelAdapter) endpoint;
         HealthTrackerRegistry existing = adapter.healthCheckEnabled()
-                ? beans.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()
+                ? context.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()
                 : null;
         seesSubscriber = existing != null || !adapter.healthCheckEnabled();
         if (seesSubscriber) {
@@ -39,13 +68,84 @@ final class PubSubEndpoint extends InboundEndpoint {
     /** Throws nothing: the adapter would log the contents of the message. */
     @Override
     void giveBack(Message<?> message, RuntimeException refusal) {
-        if (!givesBackPrefetched(message)) {
+        if (!nack(message)) {
             raise(refusal);
         }
     }
 
     @Override
+    void beforeStart() {
+        stoppedAtNs.set(null);
+    }
+
+    /** Warns before the first hand-over, but only of a prefetch that the application hasn't limited. */
+    @Override
+    void received(Message<?> message) {
+        if (!warned.get() && attemptOf(message) > 0 && subscriber != null && prefetch() >= DEFAULT_PREFETCH) {
+            warnOfPrefetch();
+        }
+    }
+
+    @Override
     boolean givesBackPrefetched(Message<?> message) {
+        stoppedAtNs.compareAndSet(null, runtime.nowNs());
+        if (attemptOf(message) > 1 && group.followedLease().isHeld()) {
+            Long sinceNs = stoppedAtNs.get();
+            if (sinceNs != null && Duration.ofNanos(runtime.nowNs() - sinceNs).compareTo(timeToFinish()) < 0) {
+                finished.incrementAndGet();
+                return false;
+            }
+            warnOfPrefetch();
+        }
+        return nack(message);
+    }
+
+    @Override
+    long finishedPrefetched() {
+        return finished.get();
+    }
+
+    /** Leaves a third of the shorter limit for the running messages and the release. */
+    private Duration timeToFinish() {
+        Duration stepDownTimeout = group.followedLease().settings().stepDownTimeout();
+        return Collections.min(List.of(shutdownTimeout, stepDownTimeout))
+                .dividedBy(3)
+                .multipliedBy(2);
+    }
+
+    private void warnOfPrefetch() {
+        if (warned.compareAndSet(false, true)) {
+            String limit = prefetch() == Long.MAX_VALUE ? "unlimited" : Long.toString(prefetch());
+            LOG.warn(
+                    "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
+                            + " hand-over can't finish within {} s lose a delivery attempt, and can be dead-lettered"
+                            + " unhandled. Lower that property to what the listener handles in a few seconds",
+                    group.name(),
+                    PREFETCH,
+                    subscriber == null ? "unknown" : limit,
+                    timeToFinish().toSeconds());
+        }
+    }
+
+    private long prefetch() {
+        Subscriber current = subscriber;
+        Long limit = current == null ? null : current.getFlowControlSettings().getMaxOutstandingElementCount();
+        return limit == null ? Long.MAX_VALUE : limit;
+    }
+
+    /** Zero if the subscription has no dead-letter policy. */
+    private static int attemptOf(Message<?> message) {
+        try {
+            return GcpPubSubHeaders.getOriginalMessage(message)
+                    .map(original -> Subscriber.getDeliveryAttempt(original.getPubsubMessage()))
+                    .orElse(0);
+        } catch (NumberFormatException e) {
+            // The attempt is an attribute, which a publisher can set too.
+            return 0;
+        }
+    }
+
+    private static boolean nack(Message<?> message) {
         return GcpPubSubHeaders.getOriginalMessage(message)
                 .map(BasicAcknowledgeablePubsubMessage::nack)
                 .isPresent();
