@@ -3,13 +3,20 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.spy;
 
 import io.awspring.cloud.sqs.listener.AsyncMessageListener;
 import io.awspring.cloud.sqs.listener.DefaultListenerContainerRegistry;
 import io.awspring.cloud.sqs.listener.MessageListener;
+import io.awspring.cloud.sqs.listener.SqsContainerOptionsBuilder;
 import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
+import io.awspring.cloud.sqs.listener.backpressure.BackPressureHandler;
+import io.awspring.cloud.sqs.listener.backpressure.BackPressureHandlerFactories;
 import io.awspring.cloud.sqs.listener.errorhandler.ErrorHandler;
 import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
@@ -18,14 +25,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -102,16 +113,78 @@ class SqsContainerTest {
         try (Replica replica = start(container)) {
             queue.send("slow");
             await().until(() -> begun.contains("slow"));
+            Lease term = replica.lease().current().orElseThrow();
             other.start();
 
             replica.lease().stepDown();
             await().until(() -> !container.isRunning());
             assertThat(replica.listeners().inFlight()).isEqualTo(1);
-            await().during(Duration.ofMillis(300)).until(() -> replica.lease().isHeld() && !other.isHeld());
+            await().during(Duration.ofMillis(300)).until(term::isHeld);
 
             open.complete(null);
             await().until(other::isHeld);
             assertThat(replica.listeners().inFlight()).isZero();
+        }
+    }
+
+    @Test
+    void withDefaultOptionsAStopDropsNoAcknowledgementAndPollsAreShort(CapturedOutput output) {
+        work = new CompletableFuture<>();
+        SqsMessageListenerContainer<String> container = container(options -> {});
+
+        stepDownDuringAMessage(container, () -> true);
+
+        // Whether a batch is dropped depends on the phase of its timer.
+        assertThat(container.getContainerOptions().getAcknowledgementInterval()).isZero();
+        assertThat(queue.deleted).containsExactly("running");
+        assertThat(queue.pollSeconds).containsExactly(1);
+        assertThat(output).doesNotContain("follows the lease, and has");
+    }
+
+    @Test
+    void aMessageOutlastsTheContainersDefaultShutdownTimeout() {
+        work = new CompletableFuture<>();
+        AtomicBoolean timedOut = new AtomicBoolean();
+        SqsMessageListenerContainer<String> container =
+                container(options -> options.backPressureHandlerFactory(current -> {
+                    BackPressureHandler handler =
+                            spy(BackPressureHandlerFactories.adaptiveThroughputBackPressureHandler()
+                                    .createBackPressureHandler(current));
+                    doAnswer(call -> !timedOut.compareAndSet(false, true))
+                            .doCallRealMethod()
+                            .when(handler)
+                            .drain(any());
+                    return handler;
+                }));
+
+        stepDownDuringAMessage(container, timedOut::get);
+
+        assertThat(queue.deleted).containsExactly("running");
+    }
+
+    @Test
+    void optionsThatSlowDownAStopAreKeptAndReported(CapturedOutput output) {
+        SqsMessageListenerContainer<String> container =
+                container(options -> options.pollTimeout(Duration.ofSeconds(20)).acknowledgementThreshold(5));
+        try (Replica replica = start(container)) {
+            await().until(() -> queue.pollSeconds.contains(20));
+            assertThat(container.getContainerOptions().getAcknowledgementThreshold())
+                    .isEqualTo(5);
+        }
+        assertThat(output).containsOnlyOnce("pollTimeout=PT20S").containsOnlyOnce("acknowledgementThreshold=5");
+    }
+
+    /** Returns when the other instance leads. */
+    private void stepDownDuringAMessage(SqsMessageListenerContainer<String> container, Callable<Boolean> mayFinish) {
+        try (Replica replica = start(container)) {
+            queue.send("running");
+            await().until(() -> begun.contains("running"));
+            other.start();
+            replica.lease().stepDown();
+            await().until(() -> !container.isRunning() && mayFinish.call());
+            await().during(Duration.ofMillis(300)).until(queue.deleted::isEmpty);
+            work.complete(null);
+            await().until(other::isHeld);
         }
     }
 
@@ -241,6 +314,12 @@ class SqsContainerTest {
     }
 
     private SqsMessageListenerContainer<String> container() {
+        return container(options -> options.pollTimeout(Duration.ofMillis(100))
+                .listenerShutdownTimeout(Duration.ofMillis(100))
+                .acknowledgementShutdownTimeout(Duration.ofMillis(100)));
+    }
+
+    private SqsMessageListenerContainer<String> container(Consumer<SqsContainerOptionsBuilder> options) {
         AsyncMessageListener<String> listener = message -> {
             begun.add(message.getPayload());
             return work;
@@ -250,9 +329,7 @@ class SqsContainerTest {
                 .sqsAsyncClient(queue)
                 .queueNames("orders")
                 .asyncMessageListener(listener)
-                .configure(options -> options.pollTimeout(Duration.ofMillis(100))
-                        .listenerShutdownTimeout(Duration.ofMillis(100))
-                        .acknowledgementShutdownTimeout(Duration.ofMillis(100)))
+                .configure(options)
                 .build();
     }
 
@@ -263,6 +340,7 @@ class SqsContainerTest {
         private final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
         private final Map<String, String> bodies = new ConcurrentHashMap<>();
         private final List<String> deleted = new CopyOnWriteArrayList<>();
+        private final Set<Integer> pollSeconds = ConcurrentHashMap.newKeySet();
 
         void send(String body) {
             String id = UUID.randomUUID().toString();
@@ -273,6 +351,7 @@ class SqsContainerTest {
 
         @Override
         public CompletableFuture<ReceiveMessageResponse> receiveMessage(ReceiveMessageRequest request) {
+            pollSeconds.add(request.waitTimeSeconds());
             return CompletableFuture.supplyAsync(
                     () -> {
                         Message message = messages.poll();

@@ -24,6 +24,7 @@ import org.springframework.messaging.Message;
 final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends ContainerOptionsBuilder<B, O>>
         extends ListenerContainer implements ListenerOwner {
     private final AbstractMessageListenerContainer<T, O, B> container;
+    private boolean configured;
 
     private SqsContainer(String name, AbstractMessageListenerContainer<T, O, B> container) {
         super(name, container);
@@ -56,6 +57,11 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         if (container.isAutoStartup()) {
             container.configure(options -> options.autoStartup(false));
         }
+        if (!configured) {
+            ContainerOptions<O, B> before = container.getContainerOptions();
+            container.configure(options -> StopOptions.apply(name(), before, options, this::awaitMessages));
+            configured = true;
+        }
         AsyncMessageListener<T> listener = container.getMessageListener();
         if (listener != null && !(listener instanceof Guarded)) {
             container.setAsyncMessageListener(new Guarded<>(this, listener));
@@ -80,6 +86,12 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         container.stop();
         awaitQuiet();
         whenStopped.run();
+    }
+
+    private boolean awaitMessages() {
+        boolean any = !isRunning() && inFlight() > 0;
+        awaitQuiet();
+        return any;
     }
 
     /** The application's listener behind the guard; a refused message is one that failed, and is not acknowledged. */

@@ -1,0 +1,116 @@
+package io.leasehold.spring.sqs;
+
+import io.awspring.cloud.sqs.listener.ContainerOptions;
+import io.awspring.cloud.sqs.listener.ContainerOptionsBuilder;
+import io.awspring.cloud.sqs.listener.IdentifiableContainerComponent;
+import io.awspring.cloud.sqs.listener.SqsContainerOptions;
+import io.awspring.cloud.sqs.listener.backpressure.BackPressureHandler;
+import io.awspring.cloud.sqs.listener.backpressure.BatchAwareBackPressureHandler;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Replaces the defaults that make a container's stop slow or repeat messages. Warns about such values of the application. */
+final class StopOptions {
+    private static final Logger LOG = LoggerFactory.getLogger(StopOptions.class);
+    private static final SqsContainerOptions DEFAULTS =
+            SqsContainerOptions.builder().build();
+
+    /** The shortest long poll. A poll can't be abandoned: SQS would hide the messages that it still gets, and count them. */
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
+
+    private StopOptions() {}
+
+    /** @param awaitMessages waits for the running messages, and returns whether there were any */
+    static void apply(
+            String listener,
+            ContainerOptions<?, ?> options,
+            ContainerOptionsBuilder<?, ?> changed,
+            BooleanSupplier awaitMessages) {
+        acknowledgeAtOnce(listener, options, changed);
+        shortenPolls(listener, options, changed);
+        if (options.getListenerShutdownTimeout().equals(DEFAULTS.getListenerShutdownTimeout())) {
+            changed.backPressureHandlerFactory(current -> {
+                BackPressureHandler handler =
+                        options.getBackPressureHandlerFactory().createBackPressureHandler(current);
+                return handler instanceof BatchAwareBackPressureHandler known
+                        ? new FullDrain(known, awaitMessages)
+                        : handler;
+            });
+        }
+    }
+
+    /** A container that stops doesn't send an incomplete batch. It waits for its timeout, and then drops the batch. */
+    private static void acknowledgeAtOnce(
+            String listener, ContainerOptions<?, ?> options, ContainerOptionsBuilder<?, ?> changed) {
+        Duration interval = options.getAcknowledgementInterval();
+        Integer threshold = options.getAcknowledgementThreshold();
+        if ((interval == null || interval.isZero()) && (threshold == null || threshold == 0)) {
+            changed.acknowledgementInterval(Duration.ZERO).acknowledgementThreshold(0);
+        } else {
+            LOG.warn(
+                    "Listener {} follows the lease, and has acknowledgementInterval={} and acknowledgementThreshold={}. A"
+                            + " container that stops can drop its last batch of acknowledgements after a long wait, and those"
+                            + " messages are handled twice. Remove both options",
+                    listener,
+                    interval,
+                    threshold);
+        }
+    }
+
+    private static void shortenPolls(
+            String listener, ContainerOptions<?, ?> options, ContainerOptionsBuilder<?, ?> changed) {
+        Duration timeout = options.getPollTimeout();
+        if (timeout.equals(DEFAULTS.getPollTimeout())) {
+            changed.pollTimeout(POLL_TIMEOUT);
+        } else if (timeout.compareTo(POLL_TIMEOUT) > 0) {
+            LOG.warn(
+                    "Listener {} follows the lease, and has pollTimeout={}. A hand-over waits for the open poll. For a"
+                            + " faster one, remove that option",
+                    listener,
+                    timeout);
+        }
+    }
+
+    /** Outlasts the container's timeout while messages run. The container would interrupt them, and drop their acknowledgements. */
+    private record FullDrain(BatchAwareBackPressureHandler handler, BooleanSupplier awaitMessages)
+            implements BatchAwareBackPressureHandler, IdentifiableContainerComponent {
+
+        @Override
+        public boolean drain(Duration timeout) {
+            boolean drained = handler.drain(timeout);
+            while (!drained && awaitMessages.getAsBoolean()) {
+                drained = handler.drain(timeout);
+            }
+            return drained;
+        }
+
+        @Override
+        public int requestBatch() throws InterruptedException {
+            return handler.requestBatch();
+        }
+
+        @Override
+        public int request(int amount) throws InterruptedException {
+            return handler.request(amount);
+        }
+
+        @Override
+        public void release(int amount, ReleaseReason reason) {
+            handler.release(amount, reason);
+        }
+
+        @Override
+        public void setId(String id) {
+            if (handler instanceof IdentifiableContainerComponent identifiable) {
+                identifiable.setId(id);
+            }
+        }
+
+        @Override
+        public String getId() {
+            return handler instanceof IdentifiableContainerComponent identifiable ? identifiable.getId() : "";
+        }
+    }
+}
