@@ -33,6 +33,12 @@ class JmsQueueTest extends ListenerContract {
                 "spring.jms.listener.session.acknowledge-mode=client");
     }
 
+    /** Artemis drops a message after ten delivery attempts. */
+    @Test
+    void handOversCostNoDeliveryAttempts() {
+        aBacklogSurvivesHandOvers(13);
+    }
+
     @Test
     void aFailedContainerIsRestartedAndThenLeavesTheLease() {
         aFailedContainerIsRestartedAndThenLeavesTheLease(container -> {

@@ -18,8 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -103,12 +105,20 @@ abstract class ListenerContract {
 
     @Test
     void aStandbysContainerIsHeldBackAndExactlyOneConsumes() {
-        ListeningReplica leader = startLeader();
-        ListeningReplica standby = start(ListenerContract::finish);
-        handleOneMore(leader);
-        await().during(A_WHILE).until(() -> !standby.container().isRunning());
-        assertThat(standby.received().begun()).isEmpty();
-        assertThat(standby.listeners().refusedMessages()).isZero();
+        ListeningReplica first;
+        ListeningReplica second;
+        // No other consumer takes the messages, so a container that runs for a moment gets one, and counts it.
+        try (LeaderLease other = holdElsewhere()) {
+            publishOneMore();
+            first = start(ListenerContract::finish);
+            second = start(ListenerContract::finish);
+            publishOneMore();
+            assertThatNothingReaches(first, second);
+        }
+        await().until(() -> first.lease().isHeld() || second.lease().isHeld());
+        boolean firstLeads = first.lease().isHeld();
+        handleOneMore(firstLeads ? first : second);
+        assertThatNothingReaches(firstLeads ? second : first);
     }
 
     @Test
@@ -145,11 +155,12 @@ abstract class ListenerContract {
         ListeningReplica second = start(ListenerContract::finish);
         beginOneMore(first);
         Path term = termOf(first);
+        Lease held = first.lease().current().orElseThrow();
 
         first.lease().stepDown();
         await().until(() -> first.listeners().stage() == Stage.STOPPING);
-        await().during(A_WHILE)
-                .until(() -> first.lease().isHeld() && !second.lease().isHeld());
+        await().during(A_WHILE).until(held::isHeld);
+        assertThat(second.received().begun()).isEmpty();
         assertThat(first.listeners().inFlight()).isPositive();
 
         proceed.countDown();
@@ -198,7 +209,8 @@ abstract class ListenerContract {
         try {
             replica = start(ListenerContract::finish);
             await().until(replica.lease()::isHeld);
-            await().during(A_WHILE).until(() -> replica.context().isActive());
+            await().during(A_WHILE).until(() -> replica.received().begun().isEmpty());
+            assertThat(replica.context().isActive()).isTrue();
         } finally {
             technology.startBroker();
         }
@@ -236,8 +248,7 @@ abstract class ListenerContract {
             standby.context().restart();
             await().until(() -> !standby.container().isRunning());
             publishOneMore();
-            await().during(A_WHILE).until(() -> !standby.container().isRunning());
-            assertThat(standby.received().begun()).isEmpty();
+            await().during(A_WHILE).until(() -> standby.received().begun().isEmpty());
         }
         handleOneMore(standby);
     }
@@ -414,6 +425,45 @@ abstract class ListenerContract {
             assertThat(standby.refused()).isZero();
         }
         await().until(() -> inbox.texts.contains("waiting"));
+    }
+
+    /**
+     * For a destination that limits the deliveries of a message. Each term ends as soon as it has begun a message, so the backlog
+     * waits through many hand-overs.
+     */
+    final void aBacklogSurvivesHandOvers(int backlog, String... properties) {
+        List<String> texts =
+                IntStream.range(0, backlog).mapToObj(i -> "waiting " + i).toList();
+        try (LeaderLease other = holdElsewhere()) {
+            texts.forEach(this::publish);
+            for (int i = 0; i < 2; i++) {
+                start((lease, text) -> stepDownAndAwaitTheStop(lease), properties);
+            }
+        }
+        await().untilAsserted(() -> assertThat(replicas.stream().flatMap(replica -> replica.received().done().stream()))
+                .containsExactlyInAnyOrderElementsOf(texts));
+    }
+
+    private void stepDownAndAwaitTheStop(LeaderLease lease) {
+        lease.stepDown();
+        await().until(() -> replicas.stream()
+                .allMatch(replica -> replica.listeners().running().isEmpty()));
+    }
+
+    /** Asserts on counts, because {@code during} would overlook a violation that passes. */
+    private static void assertThatNothingReaches(ListeningReplica... standbys) {
+        AtomicInteger seenRunning = new AtomicInteger();
+        await().during(A_WHILE).until(() -> {
+            Stream.of(standbys)
+                    .filter(standby -> standby.container().isRunning())
+                    .forEach(standby -> seenRunning.incrementAndGet());
+            return true;
+        });
+        assertThat(seenRunning).hasValue(0);
+        for (ListeningReplica standby : standbys) {
+            assertThat(standby.received().begun()).isEmpty();
+            assertThat(standby.refused()).isZero();
+        }
     }
 
     static void awaitStarted(ListeningReplica replica) {
