@@ -1,9 +1,12 @@
 package io.leasehold.spring;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.springframework.amqp.core.Queue;
+import org.springframework.amqp.core.QueueBuilder;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.annotation.RabbitListenerConfigurer;
 import org.springframework.amqp.rabbit.config.ContainerCustomizer;
@@ -21,6 +24,7 @@ import org.springframework.context.support.GenericApplicationContext;
 final class RabbitTechnology implements ListenerTechnology {
     private final String kind;
     private final RabbitNode node = new RabbitNode();
+    private final Map<String, Queue> limited = new ConcurrentHashMap<>();
 
     /** The kind of container: simple or direct. */
     RabbitTechnology(String kind) {
@@ -59,8 +63,7 @@ final class RabbitTechnology implements ListenerTechnology {
 
     @Override
     public void addListener(GenericApplicationContext context, Consumer<String> handler) {
-        context.registerBean(
-                Queue.class, () -> new Queue(context.getEnvironment().getRequiredProperty("destination")));
+        context.registerBean(Queue.class, () -> queue(context.getEnvironment().getRequiredProperty("destination")));
         context.registerBean(ShortWaits.class);
         if (context.getEnvironment().containsProperty("plain-listener")) {
             SimpleRabbitListenerEndpoint endpoint = new SimpleRabbitListenerEndpoint();
@@ -89,7 +92,7 @@ final class RabbitTechnology implements ListenerTechnology {
     void publish(String destination, String text, int times) {
         CachingConnectionFactory connections = new CachingConnectionFactory("127.0.0.1", node.port());
         try {
-            new RabbitAdmin(connections).declareQueue(new Queue(destination));
+            new RabbitAdmin(connections).declareQueue(queue(destination));
             RabbitTemplate template = new RabbitTemplate(connections);
             for (int i = 0; i < times; i++) {
                 template.convertAndSend(destination, text);
@@ -97,6 +100,17 @@ final class RabbitTechnology implements ListenerTechnology {
         } finally {
             connections.destroy();
         }
+    }
+
+    /** Makes the destination a quorum queue that drops a message after so many returns. */
+    void limitDeliveries(String destination, int limit) {
+        limited.put(
+                destination,
+                QueueBuilder.durable(destination).quorum().deliveryLimit(limit).build());
+    }
+
+    private Queue queue(String destination) {
+        return limited.getOrDefault(destination, new Queue(destination));
     }
 
     /** By default, a stop takes up to a second, and a reconnect five. */

@@ -51,8 +51,8 @@ class RabbitTest extends ListenerContract {
                 standby.context().stop();
                 standby.context().start();
             }
-            await().during(A_WHILE).until(() -> !standby.container().isRunning());
-            assertThat(standby.received().begun()).isEmpty();
+            await().until(() -> !standby.container().isRunning());
+            await().during(A_WHILE).until(() -> standby.received().begun().isEmpty());
         }
         await().until(() -> standby.received().done().size() == 500);
     }
@@ -62,6 +62,19 @@ class RabbitTest extends ListenerContract {
     void aStopOfEitherContainerEndsAfterTheMessageAtHand(String kind) {
         RABBIT.publish(destination(), "waiting", 100);
         aStopEndsAfterTheMessageAtHand("spring.rabbitmq.listener.type=" + kind);
+    }
+
+    @Test
+    void handOversThatUseUpTheDeliveriesOfAQuorumQueueAreReported(CapturedOutput output) {
+        RABBIT.limitDeliveries(destination(), 20);
+        aBacklogSurvivesHandOvers(6);
+        assertThat(output).contains("Set spring.rabbitmq.listener.simple.prefetch to 1");
+    }
+
+    @Test
+    void withAPrefetchOfOneHandOversStayBelowTheDeliveryLimit() {
+        RABBIT.limitDeliveries(destination(), 3);
+        aBacklogSurvivesHandOvers(7, "spring.rabbitmq.listener.simple.prefetch=1");
     }
 
     @ParameterizedTest

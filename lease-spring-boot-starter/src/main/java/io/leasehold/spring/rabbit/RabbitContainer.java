@@ -6,6 +6,7 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.AsyncListeners;
 import io.leasehold.spring.internal.ListenerOwner;
 import java.lang.reflect.Modifier;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +38,8 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
 
     private final AbstractMessageListenerContainer container;
     private final ConsumerFailures failures;
+    private final AtomicBoolean justStarted = new AtomicBoolean();
+    private final AtomicBoolean warned = new AtomicBoolean();
     private boolean gated;
 
     RabbitContainer(String name, AbstractMessageListenerContainer container, ConsumerFailures failures) {
@@ -108,6 +111,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     @Override
     protected void start() {
         failures.forget(container);
+        justStarted.set(true);
         super.start();
         if (!container.isActive()) {
             throw new IllegalStateException("Listener " + name() + " was being stopped while it was to start");
@@ -153,6 +157,22 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         }
     }
 
+    /** Only a quorum queue counts returns. The container shows neither its prefetch nor the queue's limit. */
+    private void warnOfReturns(Message message) {
+        if (justStarted.getAndSet(false)
+                && message.getMessageProperties().getHeaders().get("x-delivery-count") instanceof Number returns
+                && returns.longValue() > 1
+                && warned.compareAndSet(false, true)) {
+            LOG.warn(
+                    "Listener {} begins with a message that was returned {} times. Each hand-over returns the prefetched"
+                            + " messages, 250 by default, and a quorum queue drops or dead-letters them at its delivery-limit."
+                            + " Set spring.rabbitmq.listener.{}.prefetch to 1, or raise that limit",
+                    name(),
+                    returns,
+                    container instanceof SimpleMessageListenerContainer ? "simple" : "direct");
+        }
+    }
+
     /** Refuses a message before any interceptor, or any other processor, has seen it. */
     private record Gate(RabbitContainer container) implements MessagePostProcessor, PriorityOrdered {
 
@@ -161,6 +181,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
             container.admit();
             container.leave();
             container.requireNotStopping();
+            container.warnOfReturns(message);
             return message;
         }
 
