@@ -444,7 +444,7 @@ abstract class ListenerContract {
                 .containsExactlyInAnyOrderElementsOf(texts));
     }
 
-    private void stepDownAndAwaitTheStop(LeaderLease lease) {
+    final void stepDownAndAwaitTheStop(LeaderLease lease) {
         lease.stepDown();
         await().until(() -> replicas.stream()
                 .allMatch(replica -> replica.listeners().running().isEmpty()));

@@ -1,7 +1,11 @@
 package io.leasehold.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaderLease;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
@@ -17,9 +21,31 @@ class SqsTest extends ListenerContract {
     void handOversRepeatNoMessageAndDeadLetterNone() {
         SQS.deliverOnlyOnce(destination());
 
-        // The last batch of ten is incomplete.
-        aBacklogSurvivesHandOvers(35);
+        aBacklogSurvivesHandOvers(20);
+    }
 
-        await().until(() -> SQS.hidden(destination()) == 0);
+    /** With the library's defaults, a stop drops an incomplete batch of acknowledgements that follows a complete one. */
+    @Test
+    void aStopDeletesEveryHandledMessage() {
+        SQS.deliverOnlyOnce(destination());
+        AtomicInteger begun = new AtomicInteger();
+        ListeningReplica leader;
+        try (LeaderLease other = holdElsewhere()) {
+            IntStream.range(0, 20).forEach(i -> publishOneMore());
+            leader = start((lease, text) -> {
+                int number = begun.incrementAndGet();
+                if (number > 10) {
+                    stepDownAndAwaitTheStop(lease);
+                }
+                if (number == 20) {
+                    throw new Fatal();
+                }
+            });
+        }
+        await().until(() -> begun.get() == 20);
+
+        leader.close();
+
+        assertThat(SQS.hidden(destination())).as("only the failed one").isOne();
     }
 }
