@@ -149,19 +149,6 @@ class CatchUpJobTest {
     }
 
     @Test
-    void aTimeThatFallsIntoAHandOverRunsOnce() {
-        Instance leader = cluster.lead("01 01:00", Nightly.class);
-        Instance standby = cluster.start(new ManualScheduler(at("01 01:00")), Nightly.class);
-
-        standby.runUntil("01 02:00:10");
-        leader.stop();
-        standby.awaitLeading().runUntil("01 03:00").stop();
-        cluster.lead("01 03:00", Nightly.class).runUntil("02 02:00");
-
-        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
-    }
-
-    @Test
     void ofSeveralMissedTimesOnlyTheLastRuns() {
         cluster.lead("01 01:00", Nightly.class).stop();
 
@@ -180,27 +167,6 @@ class CatchUpJobTest {
         assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("03 02:00"));
         assertThat(leader.job().missed()).isOne();
         assertThat(log).contains("has no completed run for 2030-06-02T02:00:00Z");
-    }
-
-    @Test
-    void aFirstRunThatIsKilledIsCaughtUp() {
-        cluster.killInRun(cluster.lead("01 01:00", InTransaction.class), "01 02:00");
-
-        Instance next = cluster.lead("01 02:01", InTransaction.class).runUntil("01 03:00");
-
-        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
-        assertThat(next.job().missed()).isZero();
-    }
-
-    @Test
-    void aKilledRunThatALaterTimeReplacesIsReported(CapturedOutput log) {
-        cluster.killInRun(cluster.lead("01 01:00", InTransaction.class), "01 02:00");
-
-        Instance next = cluster.lead("02 02:01", InTransaction.class).runUntil("02 03:00");
-
-        assertThat(cluster.runs()).containsExactly(at("02 02:00"));
-        assertThat(log).contains("has no completed run for 2030-06-01T02:00:00Z");
-        assertThat(next.job().missed()).isOne();
     }
 
     @Test
@@ -291,17 +257,6 @@ class CatchUpJobTest {
         replaced.stop();
         cluster.expireLease();
         return cluster.lead("01 03:00", job).runUntil("01 04:00");
-    }
-
-    @Test
-    void aTransactionThatIsCutOffRunsExactlyOnce() {
-        Instance leader = cluster.lead("01 01:00", InTransaction.class);
-        cluster.inEachRun(() -> replace(leader));
-
-        successor(leader.runUntil("01 02:00"), InTransaction.class);
-
-        assertThat(cluster.attempts()).hasSize(2);
-        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
     @Test

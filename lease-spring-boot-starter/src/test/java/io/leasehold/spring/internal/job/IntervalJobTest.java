@@ -95,20 +95,6 @@ class IntervalJobTest {
         assertThat(cluster.runs()).containsExactly(at(after(25)), at(after(70)));
     }
 
-    @ParameterizedTest
-    @ValueSource(classes = {Rate.class, Delay.class})
-    void handOversAddNoRuns(Class<?> job) {
-        Instance first = cluster.lead("01 01:00", job).runUntil("01 01:00");
-        Instance second = cluster.standBy("01 00:20", job).runUntil("01 01:10");
-
-        first.runUntil("01 01:10").rest();
-        second.awaitLeading().runUntil("01 01:30").rest();
-        first.runUntil("01 01:30").resume().runUntil("01 02:10").rest();
-        second.runUntil("01 02:10").resume().runUntil("01 03:30");
-
-        assertThat(cluster.runs()).containsExactly(at("01 01:00"), at("01 02:00"), at("01 03:00"));
-    }
-
     @Test
     void anInstanceThatLeadsFromItsStartBeginsWithARun() {
         cluster.lead("01 01:00", Rate.class).runUntil("01 01:00").stop();

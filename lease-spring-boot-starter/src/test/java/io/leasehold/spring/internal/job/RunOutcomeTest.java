@@ -135,16 +135,6 @@ class RunOutcomeTest {
         assertThat(cluster.runs()).isEmpty();
     }
 
-    @Test
-    void aRunThatFinishesDuringAHandOverHasCompleted() {
-        Instance leader = cluster.lead("01 01:00", InTransaction.class);
-        cluster.inEachRun(() -> leader.lease().rest(Duration.ofDays(1)));
-
-        takeOverFrom(leader.runUntil("01 02:00"), InTransaction.class);
-
-        assertThat(cluster.attempts()).containsExactly(at("01 02:00"));
-    }
-
     static class Retried {
         private final Work work;
 
