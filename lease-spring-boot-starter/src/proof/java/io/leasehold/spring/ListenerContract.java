@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseStatus.Phase;
@@ -159,7 +160,8 @@ abstract class ListenerContract {
 
         first.lease().stepDown();
         await().until(() -> first.listeners().stage() == Stage.STOPPING);
-        await().during(A_WHILE).until(held::isHeld);
+        Renewals.awaitSome(first.lease());
+        assertThat(held.isHeld()).isTrue();
         assertThat(second.received().begun()).isEmpty();
         assertThat(first.listeners().inFlight()).isPositive();
 
@@ -209,7 +211,7 @@ abstract class ListenerContract {
         try {
             replica = start(ListenerContract::finish);
             await().until(replica.lease()::isHeld);
-            await().during(A_WHILE).until(() -> replica.received().begun().isEmpty());
+            Briefly.watch(A_WHILE, () -> assertThat(replica.received().begun()).isEmpty());
             assertThat(replica.context().isActive()).isTrue();
         } finally {
             technology.startBroker();
@@ -248,7 +250,7 @@ abstract class ListenerContract {
             standby.context().restart();
             await().until(() -> !standby.container().isRunning());
             publishOneMore();
-            await().during(A_WHILE).until(() -> standby.received().begun().isEmpty());
+            Briefly.watch(A_WHILE, () -> assertThat(standby.received().begun()).isEmpty());
         }
         handleOneMore(standby);
     }
@@ -450,20 +452,12 @@ abstract class ListenerContract {
                 .allMatch(replica -> replica.listeners().running().isEmpty()));
     }
 
-    /** Asserts on counts, because {@code during} would overlook a violation that passes. */
     private static void assertThatNothingReaches(ListeningReplica... standbys) {
-        AtomicInteger seenRunning = new AtomicInteger();
-        await().during(A_WHILE).until(() -> {
-            Stream.of(standbys)
-                    .filter(standby -> standby.container().isRunning())
-                    .forEach(standby -> seenRunning.incrementAndGet());
-            return true;
-        });
-        assertThat(seenRunning).hasValue(0);
-        for (ListeningReplica standby : standbys) {
+        Briefly.watch(A_WHILE, () -> assertThat(standbys).allSatisfy(standby -> {
+            assertThat(standby.container().isRunning()).isFalse();
             assertThat(standby.received().begun()).isEmpty();
             assertThat(standby.refused()).isZero();
-        }
+        }));
     }
 
     static void awaitStarted(ListeningReplica replica) {

@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +53,7 @@ class RabbitTest extends ListenerContract {
                 standby.context().start();
             }
             await().until(() -> !standby.container().isRunning());
-            await().during(A_WHILE).until(() -> standby.received().begun().isEmpty());
+            Briefly.watch(A_WHILE, () -> assertThat(standby.received().begun()).isEmpty());
         }
         await().until(() -> standby.received().done().size() == 500);
     }

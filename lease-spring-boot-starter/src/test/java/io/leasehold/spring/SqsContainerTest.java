@@ -119,7 +119,8 @@ class SqsContainerTest {
             replica.lease().stepDown();
             await().until(() -> !container.isRunning());
             assertThat(replica.listeners().inFlight()).isEqualTo(1);
-            await().during(Duration.ofMillis(300)).until(term::isHeld);
+            Renewals.awaitSome(replica.lease());
+            assertThat(term.isHeld()).isTrue();
 
             open.complete(null);
             await().until(other::isHeld);
@@ -182,7 +183,8 @@ class SqsContainerTest {
             other.start();
             replica.lease().stepDown();
             await().until(() -> !container.isRunning() && mayFinish.call());
-            await().during(Duration.ofMillis(300)).until(queue.deleted::isEmpty);
+            Renewals.awaitSome(replica.lease());
+            assertThat(queue.deleted).isEmpty();
             work.complete(null);
             await().until(other::isHeld);
         }

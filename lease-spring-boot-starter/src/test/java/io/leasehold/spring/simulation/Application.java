@@ -3,6 +3,7 @@ package io.leasehold.spring.simulation;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import io.leasehold.LeaseSettings;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.PatientStores;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import org.springframework.aop.MethodBeforeAdvice;
 import org.springframework.aop.framework.ProxyFactory;
@@ -81,23 +82,6 @@ final class Application {
         }
         TestPropertyValues.of(properties).applyTo(context);
         context.register(STARTER);
-    }
-
-    /** A store's timeout is half the renew interval, in real time. A pause of the machine must not look like an outage. */
-    static class PatientStores implements BeanPostProcessor {
-        @Override
-        public Object postProcessAfterInitialization(Object bean, String name) {
-            if (!(bean instanceof StoreFactory)) {
-                return bean;
-            }
-            ProxyFactory proxy = new ProxyFactory(bean);
-            proxy.addAdvice((MethodBeforeAdvice) (method, arguments, target) -> {
-                if (arguments.length == 1 && arguments[0] instanceof LeaseSettings settings) {
-                    arguments[0] = LeaseSettings.builder(settings.name()).ttl(Duration.ofHours(1)).build();
-                }
-            });
-            return proxy.getProxy();
-        }
     }
 
     private static void register(AnnotationConfigApplicationContext context, Work work) {
