@@ -3,7 +3,10 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.HookedLeaseStore;
 import io.leasehold.LeaderLease;
+import org.springframework.context.Lifecycle;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
@@ -33,7 +36,7 @@ class PubSubGiveBackTest {
     @AutoClose
     private final PubSubServer server = new PubSubServer();
 
-    private final LeaseStore store = MemoryStores.lease();
+    private final HookedLeaseStore store = new HookedLeaseStore(MemoryStores.lease());
 
     @AutoClose
     private final LeaderLease other = new LeaderLease(LeaderLifecycleTest.SETTINGS, store, null);
@@ -70,6 +73,38 @@ class PubSubGiveBackTest {
         }
     }
 
+    /** The running messages need the drain timeout to finish before the term does. */
+    @Test
+    void aLeaderThatCannotRenewBeginsNoFurtherMessage() {
+        giveBackOnce(PubSubSetUp.BEAN_NAME);
+        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME)) {
+            store.beforeWrite = () -> {
+                throw new IllegalStateException("down");
+            };
+            await().until(() -> !second.replica().lease().status().reachable());
+            second.clock().advance(Duration.ofMinutes(55));
+            await().until(() -> server.openStreams() == 0);
+            second.work().proceed();
+            await().until(() -> server.waiting() + server.acknowledged().size() == BACKLOG);
+
+            assertThat(second.work().stored).hasSize(THREADS);
+            store.beforeWrite = () -> {};
+        }
+    }
+
+    @Test
+    void anAdapterThatTheApplicationStopsBeginsNoFurtherMessage() {
+        giveBackOnce(PubSubSetUp.BEAN_NAME);
+        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME)) {
+            second.replica().context().getBean("adapter", Lifecycle.class).stop();
+            await().until(() -> server.openStreams() == 0);
+            second.work().proceed();
+            await().until(() -> server.waiting() + server.acknowledged().size() == BACKLOG);
+
+            assertThat(second.work().stored).hasSize(THREADS);
+        }
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"BEAN_NAME", "BINDING_NAME"})
     void theDefaultPrefetchIsReportedUnderADeadLetterPolicy(PubSubSetUp setUp, CapturedOutput output) {
@@ -89,11 +124,12 @@ class PubSubGiveBackTest {
     void aPollerGivesBackWhatItHasFetchedAndFetchesNoMore(String ackMode, CapturedOutput output) {
         server.publish(2 * BACKLOG);
         try (MessagingInstance leader = startPoller("adapter.ack=" + ackMode)) {
+            SourcePollingChannelAdapter poller = leader.replica().context().getBean(SourcePollingChannelAdapter.class);
             // After two messages, a source that is asked for a whole fetch runs empty, and would pull again.
             leader.work().beforeStoring = () -> {
                 if (leader.work().begun.get() == 2) {
                     leader.replica().lease().stepDown();
-                    await().until(() -> leader.replica().listeners().running().isEmpty());
+                    await().until(() -> poller.getMaxMessagesPerPoll() == 0);
                 }
             };
             other.start();

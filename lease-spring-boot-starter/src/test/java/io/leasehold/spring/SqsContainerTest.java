@@ -146,8 +146,32 @@ class SqsContainerTest {
     void aMessageOutlastsTheContainersDefaultShutdownTimeout() {
         work = new CompletableFuture<>();
         AtomicBoolean timedOut = new AtomicBoolean();
-        SqsMessageListenerContainer<String> container =
-                container(options -> options.backPressureHandlerFactory(current -> {
+
+        stepDownDuringAMessage(timingOutAtOnce(timedOut), timedOut::get);
+
+        assertThat(queue.deleted).containsExactly("running");
+    }
+
+    /** No limit of the lease applies to such a stop, and its caller may be the message itself. */
+    @Test
+    void theApplicationsOwnStopKeepsThatTimeout() {
+        work = new CompletableFuture<>();
+        SqsMessageListenerContainer<String> container = timingOutAtOnce(new AtomicBoolean());
+        try (Replica replica = start(container)) {
+            queue.send("running");
+            await().until(() -> begun.contains("running"));
+            try {
+                await().until(CompletableFuture.runAsync(container::stop, task -> new Thread(task).start())::isDone);
+
+                assertThat(replica.listeners().inFlight()).isOne();
+            } finally {
+                work.complete(null);
+            }
+        }
+    }
+
+    private SqsMessageListenerContainer<String> timingOutAtOnce(AtomicBoolean timedOut) {
+        return container(options -> options.backPressureHandlerFactory(current -> {
                     BackPressureHandler handler =
                             spy(BackPressureHandlerFactories.adaptiveThroughputBackPressureHandler()
                                     .createBackPressureHandler(current));
@@ -156,11 +180,7 @@ class SqsContainerTest {
                             .when(handler)
                             .drain(any());
                     return handler;
-                }));
-
-        stepDownDuringAMessage(container, timedOut::get);
-
-        assertThat(queue.deleted).containsExactly("running");
+ }));
     }
 
     @Test

@@ -8,6 +8,8 @@ import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAd
 import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import com.google.pubsub.v1.ProjectSubscriptionName;
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ShutdownRenewals;
 import java.time.Duration;
@@ -88,8 +90,12 @@ final class PubSubEndpoint extends InboundEndpoint {
 
     @Override
     boolean givesBackPrefetched(Message<?> message) {
+        // The application's own stop may have stopped the consumers too.
+        if (!group.isStopping()) {
+            return nack(message);
+        }
         stoppedAtNs.compareAndSet(null, runtime.nowNs());
-        if (attemptOf(message) > 1 && group.followedLease().isHeld()) {
+        if (attemptOf(message) > 1 && outlastsAMessage(group.followedLease())) {
             Long sinceNs = stoppedAtNs.get();
             if (sinceNs != null && Duration.ofNanos(runtime.nowNs() - sinceNs).compareTo(timeToFinish()) < 0) {
                 finished.incrementAndGet();
@@ -98,6 +104,12 @@ final class PubSubEndpoint extends InboundEndpoint {
             warnOfPrefetch();
         }
         return nack(message);
+    }
+
+    /** A leader that can't renew has only the drain timeout left. */
+    private static boolean outlastsAMessage(LeaderLease lease) {
+        Duration remaining = lease.current().map(Lease::remaining).orElse(Duration.ZERO);
+        return remaining.compareTo(lease.settings().drainTimeout()) > 0;
     }
 
     @Override

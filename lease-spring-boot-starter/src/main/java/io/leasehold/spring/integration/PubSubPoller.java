@@ -47,6 +47,12 @@ final class PubSubPoller extends InboundEndpoint {
         super(poller);
         this.poller = poller;
         this.source = (PubSubMessageSource) source;
+        if (this.source.getMaxFetchSize() > 1) {
+            addStop();
+        }
+    }
+
+    private void addStop() {
         ProxyFactory proxy = new ProxyFactory(poller.getMessageSource());
         proxy.addAdvice((MethodInterceptor)
                 call -> call.getMethod().getName().equals("receive") ? receive(call) : call.proceed());

@@ -25,6 +25,7 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         extends ListenerContainer implements ListenerOwner {
     private final AbstractMessageListenerContainer<T, O, B> container;
     private boolean configured;
+    private volatile boolean stopping;
 
     private SqsContainer(String name, AbstractMessageListenerContainer<T, O, B> container) {
         super(name, container);
@@ -83,15 +84,23 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
 
     @Override
     protected void stop(Runnable whenStopped) {
-        container.stop();
+        stopping = true;
+        try {
+            container.stop();
+        } finally {
+            stopping = false;
+        }
         awaitQuiet();
         whenStopped.run();
     }
 
+    /** Only in the starter's own stop, because the lease limits no other one. */
     private boolean awaitMessages() {
-        boolean any = !isRunning() && inFlight() > 0;
-        awaitQuiet();
-        return any;
+        boolean waits = stopping && inFlight() > 0;
+        if (waits) {
+            awaitQuiet();
+        }
+        return waits;
     }
 
     /** The application's listener behind the guard; a refused message is one that failed, and is not acknowledged. */
