@@ -5,11 +5,12 @@ import java.util.concurrent.CompletableFuture;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 
 /**
- * Closes the leases as soon as a context stops, pauses or restarts, and waits for their work. Thread-safe.
+ * Closes the leases of a context that stops, pauses or restarts, and waits for their work before its executors stop. Thread-safe.
  *
- * <p>No event announces such a stop, and Spring pauses its executors before the leases' own phase. The work's queued calls would
+ * <p>No event announces such a stop, and the leases' own phase comes too late. The work's queued calls would
  * never begin, and a lease would stay held while its scheduler is paused. A context that closes needs no such help.
  */
 public final class EarlyStop implements SmartLifecycle {
@@ -47,6 +48,11 @@ public final class EarlyStop implements SmartLifecycle {
         closed = registry == null ? List.of() : registry.closeLeases();
         return CompletableFuture.allOf(
                 closed.stream().map(ManagedLease::closeAsync).toArray(CompletableFuture<?>[]::new));
+    }
+
+    @Override
+    public int getPhase() {
+        return ExecutorConfigurationSupport.DEFAULT_PHASE + 1;
     }
 
     @Override
