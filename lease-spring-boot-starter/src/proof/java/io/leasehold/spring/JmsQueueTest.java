@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
@@ -36,7 +37,7 @@ class JmsQueueTest extends ListenerContract {
     /** Artemis drops a message after ten delivery attempts. */
     @Test
     void handOversCostNoDeliveryAttempts() {
-        aBacklogSurvivesHandOvers(13);
+        assertThat(aBacklogSurvivesHandOvers(13)).doesNotHaveDuplicates();
     }
 
     @Test

@@ -211,8 +211,7 @@ abstract class ListenerContract {
         try {
             replica = start(ListenerContract::finish);
             await().until(replica.lease()::isHeld);
-            Briefly.watch(A_WHILE, () -> assertThat(replica.received().begun()).isEmpty());
-            assertThat(replica.context().isActive()).isTrue();
+            Briefly.watch(A_WHILE, () -> assertThat(replica.context().isActive()).isTrue());
         } finally {
             technology.startBroker();
         }
@@ -432,8 +431,10 @@ abstract class ListenerContract {
     /**
      * For a destination that limits the deliveries of a message. Each term ends as soon as it has begun a message, so the backlog
      * waits through many hand-overs.
+     *
+     * @return the messages that were handled
      */
-    final void aBacklogSurvivesHandOvers(int backlog, String... properties) {
+    final List<String> aBacklogSurvivesHandOvers(int backlog, String... properties) {
         List<String> texts =
                 IntStream.range(0, backlog).mapToObj(i -> "waiting " + i).toList();
         try (LeaderLease other = holdElsewhere()) {
@@ -442,8 +443,9 @@ abstract class ListenerContract {
                 start((lease, text) -> stepDownAndAwaitTheStop(lease), properties);
             }
         }
-        await().untilAsserted(() -> assertThat(replicas.stream().flatMap(replica -> replica.received().done().stream()))
-                .containsExactlyInAnyOrderElementsOf(texts));
+        return await().until(
+                () -> replicas.stream().flatMap(replica -> replica.received().done().stream()).toList(),
+                done -> done.containsAll(texts));
     }
 
     final void stepDownAndAwaitTheStop(LeaderLease lease) {

@@ -68,14 +68,14 @@ class RabbitTest extends ListenerContract {
     @Test
     void handOversThatUseUpTheDeliveriesOfAQuorumQueueAreReported(CapturedOutput output) {
         RABBIT.limitDeliveries(destination(), 20);
-        aBacklogSurvivesHandOvers(6);
+        assertThat(aBacklogSurvivesHandOvers(6)).doesNotHaveDuplicates();
         assertThat(output).contains("Set spring.rabbitmq.listener.simple.prefetch to 1");
     }
 
     @Test
     void withAPrefetchOfOneHandOversStayBelowTheDeliveryLimit() {
         RABBIT.limitDeliveries(destination(), 3);
-        aBacklogSurvivesHandOvers(7, "spring.rabbitmq.listener.simple.prefetch=1");
+        assertThat(aBacklogSurvivesHandOvers(7, "spring.rabbitmq.listener.simple.prefetch=1")).doesNotHaveDuplicates();
     }
 
     @ParameterizedTest

@@ -21,7 +21,7 @@ class SqsTest extends ListenerContract {
     void handOversRepeatNoMessageAndDeadLetterNone() {
         SQS.deliverOnlyOnce(destination());
 
-        aBacklogSurvivesHandOvers(20);
+        assertThat(aBacklogSurvivesHandOvers(20)).doesNotHaveDuplicates();
     }
 
     /** With the library's defaults, a stop drops an incomplete batch of acknowledgements that follows a complete one. */

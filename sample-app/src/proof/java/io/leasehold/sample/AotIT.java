@@ -32,7 +32,7 @@ class AotIT {
                         "-jar",
                         System.getProperty("sample.jar"),
                         "replica",
-                        "--server.port=0",
+                        "--server.port=" + Ports.reserve(),
                         "--sample.broker-port=" + Ports.reserve(),
                         "--spring.datasource.url=jdbc:h2:mem:sample;MODE=PostgreSQL",
                         "--lease.ttl=1h",

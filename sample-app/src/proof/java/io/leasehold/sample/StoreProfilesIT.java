@@ -100,7 +100,7 @@ class StoreProfilesIT {
                 System.getProperty("sample.jar"),
                 "replica",
                 "--spring.profiles.include=" + profile,
-                "--server.port=0",
+                "--server.port=" + Ports.reserve(),
                 "--sample.broker-port=" + Ports.reserve(),
                 "--spring.datasource.url=jdbc:h2:tcp://127.0.0.1:" + database.getPort() + "/mem:" + profile
                         + ";DB_CLOSE_DELAY=-1;MODE=PostgreSQL"));

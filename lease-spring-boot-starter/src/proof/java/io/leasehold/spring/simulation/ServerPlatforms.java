@@ -1,5 +1,6 @@
 package io.leasehold.spring.simulation;
 
+import java.util.Map;
 import com.mongodb.MongoSocketReadException;
 import com.mongodb.ServerAddress;
 import com.mongodb.client.MongoClient;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.bson.Document;
+import org.hibernate.engine.transaction.jta.platform.internal.NoJtaPlatform;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
@@ -79,6 +81,8 @@ final class ServerPlatforms {
             factory.setDataSource(context.getBean(DataSource.class));
             factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
             factory.setManagedTypes(PersistenceManagedTypes.of(Row.class.getName()));
+            // Hibernate would find Narayana on the class path, and start it with its default settings.
+            factory.setJpaPropertyMap(Map.of("hibernate.transaction.jta.platform", NoJtaPlatform.INSTANCE));
             return factory;
         });
         context.registerBean(

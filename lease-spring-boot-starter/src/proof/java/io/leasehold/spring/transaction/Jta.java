@@ -21,6 +21,8 @@ public final class Jta {
         // Keeps Narayana's files in the build directory, and opens no port.
         System.setProperty("ObjectStoreEnvironmentBean.objectStoreDir", "target/narayana");
         System.setProperty("CoordinatorEnvironmentBean.transactionStatusManagerEnable", "false");
+        // Its default would end a transaction after a minute of real time.
+        System.setProperty("CoordinatorEnvironmentBean.defaultTimeout", "0");
         System.setProperty(
                 "CoreEnvironmentBean.processImplementationClassName",
                 "com.arjuna.ats.internal.arjuna.utils.UuidProcessId");

@@ -239,7 +239,9 @@ final class Application {
         @LeaderOnly(Work.MAIN)
         @Advised
         public void receive(int message) throws Exception {
-            if (worker.instance().world.database.committed(Attempt.prefix(work, message)).stream()
+            Instance instance = worker.instance();
+            List<String> rows = instance.link.unhindered(() -> instance.world.database.committed(Attempt.prefix(work, message)));
+            if (rows.stream()
                     .noneMatch(row -> row.endsWith("end"))) {
                 worker.perform(work, message);
             }

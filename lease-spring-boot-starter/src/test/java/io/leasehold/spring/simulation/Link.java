@@ -87,6 +87,16 @@ final class Link {
         return requests.get() == 0;
     }
 
+    /** Runs a request that no fault reaches. No time passes meanwhile, even if it waits for a connection. */
+    <T> T unhindered(Supplier<T> request) {
+        requests.incrementAndGet();
+        try {
+            return request.get();
+        } finally {
+            requests.decrementAndGet();
+        }
+    }
+
     /** The next commit of this thread succeeds, and then throws. */
     void loseAnswerToNextCommit() {
         losesAnswer = Thread.currentThread();

@@ -47,7 +47,7 @@ record Platform(String name, Guarantee guarantee, Supplier<Storage> storages) {
     }
 
     private static String newH2() {
-        return "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+        return "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=30000";
     }
 
     /** All instances share the pool. It would wait in real time if it saw an outage, so their links are in front of it. */

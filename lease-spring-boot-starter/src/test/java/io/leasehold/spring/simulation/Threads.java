@@ -32,9 +32,10 @@ final class Threads implements AutoCloseable {
     private static final ThreadMXBean MANAGEMENT = ManagementFactory.getThreadMXBean();
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    /** Earlier tests may have left threads that never sleep. */
-    private final List<Thread> leftOver =
-            all(root()).stream().filter(Threads::isRunnable).toList();
+    /** Earlier tests may have left threads that never sleep. The shared workers are used again. */
+    private final List<Thread> leftOver = all(root()).stream()
+            .filter(thread -> isRunnable(thread) && !thread.getName().startsWith("lease-worker"))
+            .toList();
 
     private final ByteBuffer buffer = ByteBuffer.allocate(64);
     private final List<FileChannel> statuses = new ArrayList<>();
