@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -211,7 +210,8 @@ abstract class ListenerContract {
         try {
             replica = start(ListenerContract::finish);
             await().until(replica.lease()::isHeld);
-            Briefly.watch(A_WHILE, () -> assertThat(replica.context().isActive()).isTrue());
+            Briefly.watch(
+                    A_WHILE, () -> assertThat(replica.context().isActive()).isTrue());
         } finally {
             technology.startBroker();
         }
@@ -444,8 +444,10 @@ abstract class ListenerContract {
             }
         }
         return await().until(
-                () -> replicas.stream().flatMap(replica -> replica.received().done().stream()).toList(),
-                done -> done.containsAll(texts));
+                        () -> replicas.stream()
+                                .flatMap(replica -> replica.received().done().stream())
+                                .toList(),
+                        done -> done.containsAll(texts));
     }
 
     final void stepDownAndAwaitTheStop(LeaderLease lease) {
@@ -455,11 +457,13 @@ abstract class ListenerContract {
     }
 
     private static void assertThatNothingReaches(ListeningReplica... standbys) {
-        Briefly.watch(A_WHILE, () -> assertThat(standbys).allSatisfy(standby -> {
-            assertThat(standby.container().isRunning()).isFalse();
-            assertThat(standby.received().begun()).isEmpty();
-            assertThat(standby.refused()).isZero();
-        }));
+        Briefly.watch(
+                A_WHILE,
+                () -> assertThat(standbys).allSatisfy(standby -> {
+                    assertThat(standby.container().isRunning()).isFalse();
+                    assertThat(standby.received().begun()).isEmpty();
+                    assertThat(standby.refused()).isZero();
+                }));
     }
 
     static void awaitStarted(ListeningReplica replica) {

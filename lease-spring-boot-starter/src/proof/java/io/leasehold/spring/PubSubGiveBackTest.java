@@ -5,10 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.HookedLeaseStore;
 import io.leasehold.LeaderLease;
-import org.springframework.context.Lifecycle;
-import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +19,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.Lifecycle;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.util.StringUtils;
 
 /** Which fetched messages a stop gives back, with the real client against {@link PubSubServer}. */

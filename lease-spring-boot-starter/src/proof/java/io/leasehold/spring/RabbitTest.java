@@ -75,7 +75,8 @@ class RabbitTest extends ListenerContract {
     @Test
     void withAPrefetchOfOneHandOversStayBelowTheDeliveryLimit() {
         RABBIT.limitDeliveries(destination(), 3);
-        assertThat(aBacklogSurvivesHandOvers(7, "spring.rabbitmq.listener.simple.prefetch=1")).doesNotHaveDuplicates();
+        assertThat(aBacklogSurvivesHandOvers(7, "spring.rabbitmq.listener.simple.prefetch=1"))
+                .doesNotHaveDuplicates();
     }
 
     @ParameterizedTest

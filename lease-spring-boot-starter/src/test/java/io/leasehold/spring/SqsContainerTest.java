@@ -172,15 +172,14 @@ class SqsContainerTest {
 
     private SqsMessageListenerContainer<String> timingOutAtOnce(AtomicBoolean timedOut) {
         return container(options -> options.backPressureHandlerFactory(current -> {
-                    BackPressureHandler handler =
-                            spy(BackPressureHandlerFactories.adaptiveThroughputBackPressureHandler()
-                                    .createBackPressureHandler(current));
-                    doAnswer(call -> !timedOut.compareAndSet(false, true))
-                            .doCallRealMethod()
-                            .when(handler)
-                            .drain(any());
-                    return handler;
- }));
+            BackPressureHandler handler = spy(BackPressureHandlerFactories.adaptiveThroughputBackPressureHandler()
+                    .createBackPressureHandler(current));
+            doAnswer(call -> !timedOut.compareAndSet(false, true))
+                    .doCallRealMethod()
+                    .when(handler)
+                    .drain(any());
+            return handler;
+        }));
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.leasehold.spring.simulation;
 
-import java.util.Map;
 import com.mongodb.MongoSocketReadException;
 import com.mongodb.ServerAddress;
 import com.mongodb.client.MongoClient;
@@ -21,6 +20,7 @@ import jakarta.persistence.Table;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -49,7 +49,8 @@ final class ServerPlatforms {
             fenced("POSTGRESQL_JPA", () -> new Sql(create(Database.POSTGRESQL)).with(ServerPlatforms::useJpa));
     static final Platform JTA = fenced("MARIADB_JTA", () -> {
         AgroalDataSource pool = Jta.xaPool(create(Database.MARIADB));
-        return new Sql(pool, () -> pool.flush(AgroalDataSource.FlushMode.GRACEFUL), pool::close).with(ServerPlatforms::useJta);
+        return new Sql(pool, () -> pool.flush(AgroalDataSource.FlushMode.GRACEFUL), pool::close)
+                .with(ServerPlatforms::useJta);
     });
     static final Platform MONGODB = fenced("MONGODB", Mongo::new);
     static final List<Platform> ALL = List.of(POSTGRESQL, MARIADB, JPA, JTA, MONGODB);

@@ -1,15 +1,10 @@
 package io.leasehold.spring.simulation;
 
-import org.springframework.beans.factory.config.BeanPostProcessor;
-import io.leasehold.LeaseSettings;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.PatientStores;
-import io.leasehold.spring.autoconfigure.internal.StoreFactory;
-import org.springframework.aop.MethodBeforeAdvice;
-import org.springframework.aop.framework.ProxyFactory;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.PatientStores;
 import io.leasehold.spring.ScheduledTime;
 import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.spring.simulation.History.Attempt;
@@ -20,6 +15,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -240,9 +236,9 @@ final class Application {
         @Advised
         public void receive(int message) throws Exception {
             Instance instance = worker.instance();
-            List<String> rows = instance.link.unhindered(() -> instance.world.database.committed(Attempt.prefix(work, message)));
-            if (rows.stream()
-                    .noneMatch(row -> row.endsWith("end"))) {
+            List<String> rows =
+                    instance.link.unhindered(() -> instance.world.database.committed(Attempt.prefix(work, message)));
+            if (rows.stream().noneMatch(row -> row.endsWith("end"))) {
                 worker.perform(work, message);
             }
         }

@@ -8,7 +8,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The promises of the manual. All times are in seconds. */
@@ -94,7 +93,10 @@ final class Checker {
                 later,
                 attempt);
         require(
-                later.unit != attempt.unit || !outcomes.isComplete(attempt) || !outcomes.isComplete(later) || outcomes.mayBeRepeated(attempt),
+                later.unit != attempt.unit
+                        || !outcomes.isComplete(attempt)
+                        || !outcomes.isComplete(later)
+                        || outcomes.mayBeRepeated(attempt),
                 "Safety: %s is stored again by %s",
                 attempt,
                 later);
@@ -135,8 +137,9 @@ final class Checker {
                 require(!led || isRunning(attempts, time), "Progress: %s hasn't run at %d", work, time);
             }
         } else {
-            List<Attempt> runs =
-                    attempts.stream().filter(attempt -> !outcomes.mustBeRetried(attempt)).toList();
+            List<Attempt> runs = attempts.stream()
+                    .filter(attempt -> !outcomes.mustBeRetried(attempt))
+                    .toList();
             checkIdle(work, attempts, time -> nextRun(work, runs, time) <= time);
         }
         List<Attempt> complete = attempts.stream().filter(outcomes::isComplete).toList();
@@ -214,7 +217,9 @@ final class Checker {
     private void checkOffers() {
         for (String lease : List.of(Work.MAIN, Work.OTHER)) {
             long offers = history.terms.entrySet().stream()
-                    .filter(term -> term.getKey().startsWith(lease) && term.getValue() > 20 && outcomes.isQuiet(term.getValue()))
+                    .filter(term -> term.getKey().startsWith(lease)
+                            && term.getValue() > 20
+                            && outcomes.isQuiet(term.getValue()))
                     .count();
             long failures = history.faults.stream()
                     .filter(fault -> fault.to() - fault.from() >= 60)

@@ -160,7 +160,8 @@ final class Link {
         private @Nullable Object call(Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
             requests.incrementAndGet();
             try {
-                return AopUtils.invokeJoinpointUsingReflection(target, method, arguments == null ? new Object[0] : arguments);
+                return AopUtils.invokeJoinpointUsingReflection(
+                        target, method, arguments == null ? new Object[0] : arguments);
             } finally {
                 requests.decrementAndGet();
             }

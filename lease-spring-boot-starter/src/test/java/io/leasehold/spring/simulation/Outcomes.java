@@ -1,11 +1,12 @@
 package io.leasehold.spring.simulation;
 
-import java.util.List;
-import java.util.Set;
-import java.util.BitSet;
-import java.util.stream.Stream;
 import io.leasehold.spring.simulation.History.Attempt;
 import io.leasehold.spring.simulation.Platform.Guarantee;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
 /** What has become of each attempt, and what the manual allows to go wrong with it. */
 final class Outcomes {
     /** How long it takes to write a record again after a short outage. */
@@ -64,7 +65,8 @@ final class Outcomes {
         return due >= history.now
                 || isSevere(attempt.begun, due)
                 || history.during(MILD, attempt.begun, due)
-                || (!attempt.work.lease().equals(Work.MAIN) && history.isReported("NotHolderException", attempt.begun, due));
+                || (!attempt.work.lease().equals(Work.MAIN)
+                        && history.isReported("NotHolderException", attempt.begun, due));
     }
 
     /** With catchUp, a run that the store has failed is retried. The record can't tell that for a transaction elsewhere. */
@@ -90,7 +92,8 @@ final class Outcomes {
 
     /** Whether only the work or its source may have failed recently. */
     boolean isQuiet(int time) {
-        return Stream.of(SEVERE, MILD, PLANNED).noneMatch(events -> history.during(events, time - 2 * Checker.MAX_VACANCY, time));
+        return Stream.of(SEVERE, MILD, PLANNED)
+                .noneMatch(events -> history.during(events, time - 2 * Checker.MAX_VACANCY, time));
     }
 
     boolean mayOverlap(Attempt attempt, Attempt later) {
@@ -104,8 +107,11 @@ final class Outcomes {
 
     /** At repeatable read, a concurrent checkpoint fails a commit on two of the databases. */
     private boolean failsByItself(Attempt attempt) {
-        boolean mayConflict = scenario.has(Choice.REPEATABLE_READ) && scenario.platform().name().matches("H2|POSTGRESQL.*");
-        boolean mayBeFenced = attempt.metHandOver && scenario.has(Choice.NESTED) && !attempt.work.lease().equals(Work.MAIN);
+        boolean mayConflict = scenario.has(Choice.REPEATABLE_READ)
+                && scenario.platform().name().matches("H2|POSTGRESQL.*");
+        boolean mayBeFenced = attempt.metHandOver
+                && scenario.has(Choice.NESTED)
+                && !attempt.work.lease().equals(Work.MAIN);
         return attempt.threwAsTold || (attempt.returned && !isComplete(attempt) && (mayConflict || mayBeFenced));
     }
 

@@ -1,11 +1,12 @@
 package io.leasehold.spring.simulation;
 
-import java.util.Set;
 import java.util.Comparator;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.BooleanSupplier;
+
 /** Threads that go on only when the simulation releases them. Thread-safe. */
 final class Waiters {
     private record Waiter(String name, BooleanSupplier condition, CountDownLatch released) {}

@@ -109,7 +109,8 @@ class Worker {
         } finally {
             if (!instance.isGone()) {
                 attempt.cutOff = epoch == 0 || instance.epochFor(work) != epoch;
-                attempt.metHandOver = !main.equals(mainTerm()) || main.filter(Lease::isSurrendering).isPresent();
+                attempt.metHandOver = !main.equals(mainTerm())
+                        || main.filter(Lease::isSurrendering).isPresent();
                 attempt.ended = world.history.now;
                 world.history.note(instance + " " + outcome + attempt);
             }
@@ -160,7 +161,7 @@ class Worker {
 
     private void callOthers(Attempt attempt) {
         boolean ownLease = attempt.work.lease().equals(Work.MAIN);
-        
+
         for (Choice choice : world.scenario.choices()) {
             Runnable add = () -> rows.add(attempt.row(choice.name()));
             switch (choice) {
