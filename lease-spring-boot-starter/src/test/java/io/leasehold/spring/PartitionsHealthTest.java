@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.spring.PartitionedApplication.Work;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,10 +133,8 @@ class PartitionsHealthTest {
         jdbc.update("delete from lease_state");
         try (PartitionedApplication application = start("spring.main.web-application-type=servlet")) {
             awaitHealth(application, Status.DOWN, "held=0", "was lost", "empty the field 'state'", "feeds-0");
-            // The failure isn't reported at every moment.
-            await().until(() -> application.get("/health").statusCode() == 503);
-            Pattern lost = Pattern.compile("\"stateFailure\":\"[^\"]*was lost");
-            await().until(() -> lost.matcher(application.get("/lease").body()).find());
+            assertThat(application.get("/health").statusCode()).isEqualTo(503);
+            assertThat(application.get("/lease").body()).containsPattern("\"stateFailure\":\"[^\"]*was lost");
 
             jdbc.update("update lease set state = '' where name = 'feeds-0'");
             awaitHealth(application, Status.UP, "held=2");

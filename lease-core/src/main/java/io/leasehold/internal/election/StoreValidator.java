@@ -24,6 +24,9 @@ public final class StoreValidator {
     private volatile @Nullable String readFailure;
     private volatile @Nullable RuntimeException openFailure;
 
+    /** Outlasts a read that succeeds, because only the comparison with the lease shows whether the state is back. */
+    private volatile @Nullable String loss;
+
     public StoreValidator(Candidate candidate) {
         this.candidate = candidate;
         this.memory = candidate.memory();
@@ -102,7 +105,8 @@ public final class StoreValidator {
      * the state store can tell an emptied or unmounted location from a new one.
      */
     void rememberState() {
-        if (!knowsState || readFailure != null) {
+        if (!knowsState || readFailure != null || loss != null) {
+            loss = null;
             long unused = stateEpochIfReadable();
         }
     }
@@ -113,6 +117,12 @@ public final class StoreValidator {
      * @throws StateStoreException if it is older than the version that the lease names
      */
     StateVersion stateToResume(LeaseSnapshot found, StateHead head) {
+        StateVersion version = requireNotLost(found, head);
+        loss = null;
+        return version;
+    }
+
+    private StateVersion requireNotLost(LeaseSnapshot found, StateHead head) {
         StateVersion named = memory.newestState();
         StateStore states = candidate.stateStore();
         if (states == null) {
@@ -127,13 +137,13 @@ public final class StoreValidator {
             return head.newest();
         }
         if (head.newest().compareTo(named) < 0) {
-            readFailure = "The state at " + states.location() + " was lost, or is an old one: it "
+            loss = "The state at " + states.location() + " was lost, or is an old one: it "
                     + (head.newest().equals(StateVersion.NONE) ? "is empty" : "ends with write " + head.newest())
                     + ", and the last leader knew of write " + named
                     + ". Nobody leads until it is restored. To begin with"
                     + " what is there instead, empty the field 'state' of the newest term in the lease at "
                     + candidate.store().location() + ".";
-            throw new StateStoreException(readFailure);
+            throw new StateStoreException(loss);
         }
         return head.newest();
     }
@@ -152,6 +162,7 @@ public final class StoreValidator {
     @Nullable
     String stateFailure() {
         RuntimeException cause = openFailure;
-        return cause != null ? Failures.describe(cause) : readFailure;
+        String unreadable = readFailure;
+        return cause != null ? Failures.describe(cause) : unreadable != null ? unreadable : loss;
     }
 }

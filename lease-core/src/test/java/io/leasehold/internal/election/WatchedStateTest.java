@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.LeaseSettings;
 import io.leasehold.ManualClock;
 import io.leasehold.SurrenderReason;
+import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,6 +69,26 @@ class WatchedStateTest {
         standby.pass(TTL);
         assertThat(standby.lease().state().get("orders")).contains("17");
         assertThat(standby.status().stateFailure()).isNull();
+    }
+
+    /** Otherwise the health status would be UP for a moment in each poll. */
+    @Test
+    void aLostStateStaysReportedWhileItIsReadAgain() {
+        LeaseSettings settings = LeaseSettings.builder("orders").ttl(TTL).build();
+        LeaseStore leases = MemoryStores.lease();
+        Contender leader = new Contender("leader", settings, leases, MemoryStores.state(), new ManualClock());
+        leader.pass(TTL);
+        leader.lease().state().commit("orders", "17");
+        leader.pass(TTL);
+        StoreValidator stores = new StoreValidator(
+                new Candidate(settings, "next", leases, MemoryStores.state(), new ManualClock(), new LeaseMemory(TTL)));
+        assertThatThrownBy(stores::check).hasMessageContaining("was lost");
+
+        assertThat(stores.readStateHead().epoch()).isZero();
+        assertThat(stores.stateFailure()).contains("was lost");
+
+        stores.rememberState();
+        assertThat(stores.stateFailure()).isNull();
     }
 
     @Test
