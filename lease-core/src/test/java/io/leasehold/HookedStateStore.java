@@ -9,6 +9,7 @@ import java.util.function.UnaryOperator;
 /** A state whose commits hang when a test says so. */
 public final class HookedStateStore implements StateStore {
     private final StateStore states;
+    public volatile Runnable beforeHead = () -> {};
     public volatile Runnable beforeWrite = () -> {};
 
     public HookedStateStore(StateStore states) {
@@ -17,6 +18,7 @@ public final class HookedStateStore implements StateStore {
 
     @Override
     public StateHead head() {
+        beforeHead.run();
         return states.head();
     }
 

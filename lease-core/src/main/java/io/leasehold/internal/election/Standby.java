@@ -79,6 +79,9 @@ final class Standby {
                 isFree(found) || crashes.holderHasCrashed(found) || (firstPoll && expiredLongAgo(found, beforeRead));
         long expiresInNs = expiresInNs(found, beforeRead, false);
         leaderIsGone = vacant || expiresInNs <= 0;
+        if (!leaderIsGone) {
+            stores.forgetLoss();
+        }
         long waitNs = waitBeforeClaimNs(vacant, expiresInNs, beforeRead);
         if (isYielding() || waitNs > 0) {
             return pollAgainWithin(memory.letsOthersGoFirst() ? waitNs : expiresInNs);

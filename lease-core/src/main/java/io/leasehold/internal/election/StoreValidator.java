@@ -106,7 +106,6 @@ public final class StoreValidator {
      */
     void rememberState() {
         if (!knowsState || readFailure != null || loss != null) {
-            loss = null;
             long unused = stateEpochIfReadable();
         }
     }
@@ -146,6 +145,11 @@ public final class StoreValidator {
             throw new StateStoreException(loss);
         }
         return head.newest();
+    }
+
+    /** To be called while another instance leads, which it couldn't with a lost state. */
+    void forgetLoss() {
+        loss = null;
     }
 
     /** Why the last claim could not open the state; null if it could, or another instance has led since. */

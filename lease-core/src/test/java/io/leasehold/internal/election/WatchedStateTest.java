@@ -3,6 +3,7 @@ package io.leasehold.internal.election;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.HookedStateStore;
 import io.leasehold.LeaseSettings;
 import io.leasehold.ManualClock;
 import io.leasehold.SurrenderReason;
@@ -14,6 +15,8 @@ import io.leasehold.store.LeaseStoreException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,15 +83,18 @@ class WatchedStateTest {
         leader.pass(TTL);
         leader.lease().state().commit("orders", "17");
         leader.pass(TTL);
-        StoreValidator stores = new StoreValidator(
-                new Candidate(settings, "next", leases, MemoryStores.state(), new ManualClock(), new LeaseMemory(TTL)));
-        assertThatThrownBy(stores::check).hasMessageContaining("was lost");
+        HookedStateStore empty = new HookedStateStore(MemoryStores.state());
+        Contender next = new Contender("next", settings, leases, empty, new ManualClock());
+        next.pass(TTL.multipliedBy(3));
+        List<String> reported = new ArrayList<>();
+        empty.beforeHead = () -> reported.add(String.valueOf(next.status().stateFailure()));
 
-        assertThat(stores.readStateHead().epoch()).isZero();
-        assertThat(stores.stateFailure()).contains("was lost");
+        next.pass(TTL);
+        assertThat(reported).isNotEmpty().allMatch(failure -> failure.contains("was lost"));
 
-        stores.rememberState();
-        assertThat(stores.stateFailure()).isNull();
+        leader.pass(TTL);
+        next.settle();
+        assertThat(next.status().stateFailure()).isNull();
     }
 
     @Test
