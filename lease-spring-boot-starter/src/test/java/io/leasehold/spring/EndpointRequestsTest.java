@@ -1,15 +1,12 @@
 package io.leasehold.spring;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.PartitionedApplication.Work;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -20,7 +17,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -45,7 +41,6 @@ class EndpointRequestsTest {
 
     private static final Map<String, String> BEFORE = Map.of("last", "17");
     private static final List<String> IMPORTS = List.of("/leasestate/orders", "/leasestate/feeds/0");
-    private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
     @SuppressWarnings("NullAway.Init")
     private static PartitionedApplication application;
@@ -153,7 +148,8 @@ class EndpointRequestsTest {
             String chunk = Integer.toHexString(size) + "\r\n" + " ".repeat(size) + "\r\n";
             assertThat(begin("POST", path, "Transfer-Encoding: chunked", chunk)).contains(" 413");
         }
-        assertAnswer(send("POST", "/lease/orders", " ".repeat(20_000)), 413, "more than 16384 bytes");
+        assertThat(begin("POST", "/lease/orders", "Content-Length: 20000", "", "more than 16384 bytes"))
+                .contains(" 413");
         assertThat(lease("orders").state().entries()).containsAllEntriesOf(BEFORE);
     }
 
@@ -200,18 +196,29 @@ class EndpointRequestsTest {
                 .header("Content-Type", "application/json")
                 .method(method, BodyPublishers.ofString(json))
                 .build();
-        return CLIENT.send(request, BodyHandlers.ofString());
+        // A server may close a connection after it has refused a body, so none is used again.
+        return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
     }
 
     /** Sends the beginning of a request, and returns the status line of the answer. */
     private static String begin(String method, String path, String header, String body) throws IOException {
+        return begin(method, path, header, body, "\r\n");
+    }
+
+    /** Returns the answer up to the given text, which it has to contain. */
+    private static String begin(String method, String path, String header, String body, String end) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port())) {
             socket.setSoTimeout(60_000);
             String request = method + " /actuator" + path + " HTTP/1.1\r\nHost: localhost\r\n"
                     + "Content-Type: application/json\r\n" + header + "\r\n\r\n" + body;
             socket.getOutputStream().write(request.getBytes(UTF_8));
-            return Objects.requireNonNull(
-                    new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1)).readLine());
+            StringBuilder answer = new StringBuilder();
+            while (answer.indexOf(end) < 0) {
+                int next = socket.getInputStream().read();
+                assertThat(next).as("The byte after %s", answer).isNotNegative();
+                answer.append((char) next);
+            }
+            return answer.toString();
         }
     }
 }
