@@ -1,0 +1,19 @@
+insert into lease (name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+insert into lease select * from lease where name = '' and name = '-'
+insert into lease_state (lease_id, holder, epoch, sequence, entries, name) values (?, ?, ?, ?, ?, ?)
+insert into lease_state select * from lease_state where name = '' and name = '-'
+select concat_ws('/', database_path(), table_catalog, table_schema) from information_schema.tables where upper(table_name) = upper(?) and upper(table_schema) = upper(coalesce(nullif(?, ''), current_schema))
+select epoch from lease_state where name = ? and epoch = ? and holder = ? for update
+select epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms from lease where name = ''
+select name from lease where name like ? escape '!'
+select name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms from lease where name = ?
+select name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms from lease where name in (?,?)
+select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ''
+select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ?
+select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ? for update
+select session_id()
+update lease set epoch = ?, sequence = ?, holder = ?, claim = ?, ttl = ?, expires_at = ?, released = ?, state = ?, process = ?, terms = ? where name = ? and epoch = ? and sequence = ? and holder = ? and claim = ? and ttl = ? and expires_at = ? and released = ? and state = ? and process = ?
+update lease set sequence = sequence where name = '' and name = '-'
+update lease_state set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ? where name = ? and epoch = ? and holder = ? and sequence = ?
+update lease_state set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ? where name = ? and epoch = ? and holder = ? and sequence = ? and entries = ?
+update lease_state set sequence = sequence where name = '' and name = '-'

@@ -1,0 +1,29 @@
+insert into lease (name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+insert into lease select * from lease where name = '' and name = '-'
+insert into lease_state (lease_id, holder, epoch, sequence, entries, name) values (?, ?, ?, ?, ?, ?)
+insert into lease_state select * from lease_state where name = '' and name = '-'
+select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), c.oid) from pg_class c join pg_namespace n on n.oid = c.relnamespace where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid)) and has_schema_privilege(n.oid, 'usage') and has_table_privilege(c.oid, 'select') and has_table_privilege(c.oid, 'update')
+select epoch from lease_state where name = ? and epoch = ? and holder = ? and set_config('idle_in_transaction_session_timeout', ?, true) is not null and pg_advisory_xact_lock_shared(hashtextextended(name, tableoid::bigint)) is not null for share
+select epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms from lease where name = ''
+select name from lease where name like ? escape '!'
+select name, before, set_config(name, wanted, false) from (values ('synchronous_commit', 'off', 'on'), ('client_min_messages', 'error', 'warning')) as settings (name, before, wanted) where current_setting(name, true) = before
+select name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms from lease where name = ?
+select name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms, hashtextextended(concat_ws('|', epoch, holder, claim, ttl, released, process, terms), 0) as digest from lease where name in (?)
+select name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms, hashtextextended(concat_ws('|', epoch, holder, claim, ttl, released, process, terms), 0) as digest from lease where name in (?,?)
+select name, lease_id, holder, epoch, sequence, case when encode(sha256(convert_to(entries, 'UTF8')), 'hex') = ? then null else coalesce(entries, '') end as entries from lease_state where name = ?
+select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ''
+select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ?
+select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ? and set_config('idle_in_transaction_session_timeout', ?, true) is not null and pg_advisory_xact_lock(hashtextextended(name, tableoid::bigint)) is not null for update
+select name, sequence, expires_at, state, hashtextextended(concat_ws('|', epoch, holder, claim, ttl, released, process, terms), 0) as digest from lease where name in (?,?)
+select pg_advisory_xact_lock_shared(?)
+select pg_backend_pid()
+select pid, pg_terminate_backend(pid) from pg_locks where locktype = 'advisory' and objsubid = 1 and (classid::bigint << 32 | objid::bigint) = ?
+select version()
+set synchronous_commit = off
+show fsync
+update lease set epoch = ?, sequence = ?, holder = ?, claim = ?, ttl = ?, expires_at = ?, released = ?, state = ?, process = ?, terms = ? where name = ? and epoch = ? and sequence = ? and holder = ? and claim = ? and ttl = ? and expires_at = ? and released = ? and state = ? and process = ?
+update lease set sequence = sequence where name = '' and name = '-'
+update lease_state set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ? where name = ? and epoch = ? and holder = ? and sequence = ? and entries = ? and pg_advisory_xact_lock(hashtextextended(name, tableoid::bigint)) is not null
+update lease_state set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ? where name = ? and epoch = ? and holder = ? and sequence = ? and entries = ? and set_config('idle_in_transaction_session_timeout', ?, true) is not null and pg_advisory_xact_lock(hashtextextended(name, tableoid::bigint)) is not null
+update lease_state set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ? where name = ? and epoch = ? and holder = ? and sequence = ? and pg_advisory_xact_lock(hashtextextended(name, tableoid::bigint)) is not null
+update lease_state set sequence = sequence where name = '' and name = '-'
