@@ -23,7 +23,6 @@ select version()
 set @lease_wait_timeout = cast(coalesce(@lease_wait_timeout, @@wait_timeout) as signed), wait_timeout = 30
 set @lease_wait_timeout = cast(coalesce(@lease_wait_timeout, @@wait_timeout) as signed), wait_timeout = 3600
 set wait_timeout = cast(coalesce(@lease_wait_timeout, @@wait_timeout) as signed), @lease_wait_timeout = null
-show variables like 'innodb_snapshot_isolation'
 update lease set epoch = ?, sequence = ?, holder = ?, claim = ?, ttl = ?, expires_at = ?, released = ?, state = ?, process = ?, terms = ? where name = ? and epoch = ? and sequence = ? and holder = ? and claim = ? and ttl = ? and expires_at = ? and released = ? and state = ? and process = ?
 update lease set sequence = sequence where name = '' and name = '-'
 update lease_state set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ? where name = ? and epoch = ? and holder = ? and sequence = ?

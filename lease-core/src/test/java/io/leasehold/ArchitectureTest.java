@@ -64,7 +64,7 @@ class ArchitectureTest {
         "io.leasehold.mongodb.."
     };
     private static final String[] STORES = Stream.concat(
-                    Stream.of(STORE, STATE, "io.leasehold.versioned.."), Stream.of(BACK_ENDS))
+                    Stream.of(STORE, STATE, "io.leasehold.versioned..", "io.leasehold.internal.sql.."), Stream.of(BACK_ENDS))
             .toArray(String[]::new);
 
     @ArchTest
@@ -94,7 +94,7 @@ class ArchitectureTest {
                         "DirectoryWatcher", // The watch service needs a waiting thread.
                         "SessionExecutor", // A JDBC call can block beyond its timeout.
                         "ExtraWorkers", // Commits of different partitions run in parallel.
-                        "TransactionLimit", // Ends the transactions that block a new leader.
+                        "H2Dialect", // Ends the transactions that block a new leader.
                         "MongoCalls", // The driver's timeout doesn't cover a blocked socket write.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
                         "S3Requests", // The SDK's timeout doesn't cover the look-up of credentials.

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
@@ -111,7 +112,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     private Map<String, LeaseTable.Polled> poll(Set<String> names, Map<String, LeaseTable.Polled> known)
             throws LeaseStoreException {
         try {
-            LeaseTable leases = new LeaseTable(table, sessions.product());
+            LeaseTable leases = new LeaseTable(table, sessions.dialect());
             return sessions.call(session -> leases.poll(session, names, known));
         } catch (SQLException e) {
             throw failure("and the other members could not be read", e);
@@ -129,7 +130,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
             return OptionalInt.empty();
         }
         try {
-            LeaseTable leases = new LeaseTable(table, sessions.product());
+            LeaseTable leases = new LeaseTable(table, sessions.dialect());
             List<String> names = sessions.call(session -> leases.namesWithPrefix(session, MemberNames.prefix(name)));
             return OptionalInt.of(MemberNames.highest(name, names.stream()));
         } catch (SQLException e) {
@@ -217,16 +218,17 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
 
     /** One statement, which tells of a hand-over in the same commit. */
     private boolean execute(Session session, String sql, boolean handOver, Binding binding) throws SQLException {
-        if (!handOver || !notifications.isSubscribed()) {
+        String notifying = handOver ? notifications.withNotify(sql) : null;
+        if (notifying == null) {
             try (PreparedStatement statement = session.prepare(sql)) {
                 binding.bind(statement);
-                return Session.write(statement);
+                return session.write(statement);
             }
         }
-        try (PreparedStatement statement = session.prepare(Notifications.withNotify(sql))) {
+        try (PreparedStatement statement = session.prepare(notifying)) {
             statement.setString(binding.bind(statement), location());
             try (ResultSet result = statement.executeQuery()) {
-                Session.requireReplicated(statement.getWarnings());
+                session.requireDurable(statement.getWarnings());
                 return result.next();
             }
         }
@@ -237,7 +239,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         try {
             tableCheck.run(table, LeaseRow.columns());
         } catch (SQLException e) {
-            SqlFailure.requireSuitable(e, "the lease at " + location(), table);
+            Remedies.requireSuitable(e, "the lease at " + location(), table);
             throw failure("could not be read", e);
         }
     }
@@ -261,7 +263,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     }
 
     private LeaseStoreException failure(String what, SQLException cause) {
-        String advice = SqlFailure.of(cause).advice(table);
+        String advice = Remedies.of(cause, table);
         return new LeaseStoreException(
                 "The lease at " + location() + " " + what + ": " + (advice == null ? cause : advice), cause);
     }

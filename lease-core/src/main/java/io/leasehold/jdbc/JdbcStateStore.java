@@ -1,6 +1,7 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.DatabaseProduct;
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
@@ -35,9 +36,6 @@ public final class JdbcStateStore extends ConditionalStateStore {
     private static final int HIGHEST_PARTITION = 9_999;
     /** Shorter entries cost less to transfer than to compare. */
     private static final int LARGE_ENTRIES = 1024;
-
-    private static final String MYSQL_DIGEST = "sha2(convert(entries using utf8mb4), 256)";
-    private static final String POSTGRESQL_DIGEST = "encode(sha256(convert_to(entries, 'UTF8')), 'hex')";
 
     /** Entries that were read, and the digest of their text. */
     private record Cached(String digest, Map<String, String> entries) {}
@@ -91,7 +89,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     protected @Nullable StateRecord read() {
         try {
             Cached known = cached;
-            String digest = known == null ? null : digestFunction(sessions.product());
+            String digest = known == null ? null : shared.dialect().entriesDigest();
             return call(session -> known == null || digest == null ? select(session) : select(session, digest, known))
                     .orElse(null);
         } catch (SQLException e) {
@@ -99,16 +97,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
         }
     }
 
-    private static @Nullable String digestFunction(DatabaseProduct product) {
-        return switch (product) {
-            case POSTGRESQL -> POSTGRESQL_DIGEST;
-            case MARIADB, MYSQL -> MYSQL_DIGEST;
-            case H2, OTHER -> null;
-        };
-    }
-
     private Optional<StateRecord> select(Session session) throws SQLException {
-        try (PreparedStatement statement = session.prepare(select(""))) {
+        try (PreparedStatement statement = session.prepare(select())) {
             return read(statement);
         }
     }
@@ -123,8 +113,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
         }
     }
 
-    String select(String lock) {
-        return "select " + COLUMNS + " from " + table + " where name = ?" + lock;
+    String select() {
+        return "select " + COLUMNS + " from " + table + " where name = ?";
     }
 
     Optional<StateRecord> read(PreparedStatement statement) throws SQLException {
@@ -175,26 +165,26 @@ public final class JdbcStateStore extends ConditionalStateStore {
     @Override
     protected boolean write(@Nullable StateRecord expected, StateRecord next) {
         try {
-            DatabaseProduct product = sessions.product();
+            Dialect dialect = shared.dialect();
             if (expected != null && expected.sameTerm(next)) {
                 return call(session -> update(session, expected, next));
             }
-            return call(session -> openTerm(session, product, expected, next));
+            return call(session -> openTerm(session, dialect, expected, next));
         } catch (SQLException e) {
             throw failure("was not written, or may have been, with epoch " + next.epoch(), e);
         }
     }
 
-    private boolean openTerm(Session session, DatabaseProduct product, @Nullable StateRecord expected, StateRecord next)
+    private boolean openTerm(Session session, Dialect dialect, @Nullable StateRecord expected, StateRecord next)
             throws SQLException {
-        if (product.isMysqlFamily() && !(isPartition && shared.knowsPacketSize())) {
-            shared.readVariables(session);
+        if (!isPartition || !shared.isAdapted()) {
+            shared.adapt(session, dialect);
         }
         if (expected == null) {
             return insert(session, next);
         }
-        new TermTag(product, name, expected).abortTransactions(session);
-        return TransactionLimit.asSuccessor(session, sessions, successor -> update(successor, expected, next));
+        new TermTag(dialect, name, expected).abortTransactions(session);
+        return dialect.asSuccessor(session, sql -> sessions.call(other -> other.execute(sql)), () -> update(session, expected, next));
     }
 
     @Override
@@ -207,7 +197,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
                 + " (lease_id, holder, epoch, sequence, entries, name) values (?, ?, ?, ?, ?, ?)";
         try (PreparedStatement statement = session.prepare(sql)) {
             bind(statement, next);
-            return Session.write(statement);
+            return session.write(statement);
         } catch (SQLException e) {
             if (SqlFailure.of(e) == SqlFailure.DUPLICATE) {
                 return false;
@@ -217,35 +207,33 @@ public final class JdbcStateStore extends ConditionalStateStore {
     }
 
     private boolean update(Session session, StateRecord expected, StateRecord next) throws SQLException {
-        boolean sameTerm = expected.sameTerm(next);
-        String exclusiveLock = TransactionLimit.of(sessions.product()).exclusiveLock();
-        try (PreparedStatement statement = session.prepare(update(sameTerm) + exclusiveLock)) {
-            return update(statement, sameTerm, expected, next);
+        try (PreparedStatement statement =
+                session.prepare(shared.dialect().updateAlone(update(expected.sameTerm(next))))) {
+            bindUpdate(statement, expected, next);
+            return session.write(statement);
         }
     }
 
     String update(boolean sameTerm) throws SQLException {
-        // With a digest, the old entries take no room in MySQL's packet.
-        String entries = sessions.product().isMysqlFamily() ? MYSQL_DIGEST : "entries";
+        Dialect dialect = shared.dialect();
+        String entries = dialect.comparesEntriesByDigest() ? dialect.entriesDigest() : "entries";
         return "update " + table + " set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ?"
                 + " where name = ? and epoch = ? and holder = ? and sequence = ?"
                 + (sameTerm ? " and " + entries + " = ?" : "");
     }
 
-    boolean update(PreparedStatement statement, boolean sameTerm, StateRecord expected, StateRecord next)
-            throws SQLException {
+    void bindUpdate(PreparedStatement statement, StateRecord expected, StateRecord next) throws SQLException {
         bind(statement, next);
         statement.setLong(7, expected.epoch());
         statement.setString(8, expected.holder());
         statement.setLong(9, expected.sequence());
-        if (sameTerm) {
+        if (expected.sameTerm(next)) {
             statement.setString(
                     10,
-                    sessions.product().isMysqlFamily()
+                    shared.dialect().comparesEntriesByDigest()
                             ? digest(Json.writeEntries(expected.entries()))
                             : text(expected.entries()));
         }
-        return Session.write(statement);
     }
 
     @Override
@@ -279,7 +267,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
         try {
             shared.check.run(table, COLUMNS);
         } catch (SQLException e) {
-            SqlFailure.requireSuitable(e, "the state at " + location(), table);
+            Remedies.requireSuitable(e, "the state at " + location(), table);
             throw failure("could not be read", e);
         }
     }
@@ -295,7 +283,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
      */
     StateStoreException failure(String what, SQLException cause) {
         String prefix = "The state at " + location() + " " + what + ": ";
-        String advice = SqlFailure.of(cause).advice(table);
+        String advice = Remedies.of(cause, table);
         if (advice == null && !SqlFailure.showsNoValue(cause)) {
             return new StateStoreException(prefix + SqlFailure.code(cause));
         }

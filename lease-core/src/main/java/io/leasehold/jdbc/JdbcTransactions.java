@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
@@ -19,12 +21,10 @@ import org.slf4j.LoggerFactory;
 final class JdbcTransactions implements ConditionalStateStore.Database {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcTransactions.class);
 
-    /** PostgreSQL's answer to every statement after one that has failed. */
-    private static final String ABORTED = "25P02";
 
     private final JdbcStateStore store;
     private final DataSource dataSource;
-    private final SessionExecutor sessions;
+    
     private final String name;
     private final JdbcStores.Options options;
     private final StateTable table;
@@ -32,7 +32,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     JdbcTransactions(JdbcStateStore store, StateTable table, String name) {
         this.store = store;
         this.dataSource = table.dataSource;
-        this.sessions = table.sessions;
+        
         this.name = name;
         this.options = table.options;
         this.table = table;
@@ -55,7 +55,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public void tag(Connection transaction, StateRecord term) {
         try {
-            new TermTag(sessions.product(), name, term).addTo(transaction);
+            new TermTag(table.dialect(), name, term).addTo(transaction);
         } catch (SQLException e) {
             throw store.failure("could not tag a transaction", e);
         }
@@ -64,7 +64,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public void untag(Connection connection, StateRecord term) {
         try {
-            new TermTag(sessions.product(), name, term).removeFrom(connection);
+            new TermTag(table.dialect(), name, term).removeFrom(connection);
         } catch (SQLException e) {
             LOG.debug("Can't remove the tag of a connection, which may be broken", e);
         }
@@ -72,14 +72,13 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
 
     @Override
     public boolean fence(Connection transaction, Duration limit, StateRecord term) {
-        return run(transaction, limit, (vendor, condition) -> {
-            String sql = table.onLatestRow() + "select epoch from " + options.stateTable()
-                    + " where name = ? and epoch = ? and holder = ?" + condition + vendor.sharedLock();
-            try (PreparedStatement statement = transaction.prepareStatement(sql)) {
+        String select = "select epoch from " + options.stateTable() + " where name = ? and epoch = ? and holder = ?";
+        return run(transaction, limit, dialect -> {
+            try (PreparedStatement statement = transaction.prepareStatement(dialect.fence(select))) {
                 statement.setString(1, name);
                 statement.setLong(2, term.epoch());
                 statement.setString(3, term.holder());
-                vendor.bind(statement, 4, limit);
+                dialect.bindIdleLimit(statement, 4, limit);
                 try (ResultSet result = statement.executeQuery()) {
                     return result.next();
                 }
@@ -89,50 +88,60 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
 
     @Override
     public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
-        return run(transaction, limit, (vendor, condition) -> {
-            try (PreparedStatement statement = transaction.prepareStatement(
-                    table.onLatestRow() + store.update(true) + condition + vendor.exclusiveLock())) {
-                vendor.bind(statement, 11, limit);
-                return store.update(statement, true, expected, next);
+        return run(transaction, limit, dialect -> {
+            try (PreparedStatement statement =
+                    transaction.prepareStatement(dialect.updateInTransaction(store.update(true)))) {
+                store.bindUpdate(statement, expected, next);
+                dialect.bindIdleLimit(statement, 11, limit);
+                return statement.executeUpdate() == 1;
             }
         });
     }
 
     @Override
     public @Nullable StateRecord lock(Connection transaction, Duration limit) {
-        return run(transaction, limit, (vendor, condition) -> {
-                    try (PreparedStatement statement = transaction.prepareStatement(
-                            table.onLatestRow() + store.select(condition + vendor.exclusiveLock() + " for update"))) {
-                        vendor.bind(statement, 2, limit);
+        return run(transaction, limit, dialect -> {
+                    try (PreparedStatement statement = transaction.prepareStatement(dialect.lock(store.select()))) {
+                        dialect.bindIdleLimit(statement, 2, limit);
                         return store.read(statement);
                     }
                 })
                 .orElse(null);
     }
 
-    private <T> T run(Connection transaction, Duration limit, TransactionLimit.Statement<T> statement) {
+    /** A statement that takes a lock. */
+    private interface Locking<T> {
+        T run(Dialect dialect) throws SQLException;
+    }
+
+    /** {@link #ended} has to follow. */
+    private <T> T run(Connection transaction, Duration limit, Locking<T> statement) {
         try {
-            return TransactionLimit.of(sessions.product()).run(transaction, limit, statement);
+            Dialect dialect = table.dialect();
+            dialect.setIdleLimit(transaction, limit);
+            return statement.run(dialect);
         } catch (SQLException e) {
             StateStoreException failure = store.failure("could not be locked or written by a transaction", e);
-            if (ABORTED.equals(e.getSQLState())) {
-                throw TransactionFailure.aborted(failure);
-            }
-            throw SqlFailure.of(e) == SqlFailure.CONFLICT ? TransactionFailure.conflict(failure) : failure;
+            throw switch (SqlFailure.of(e)) {
+                case ABORTED -> TransactionFailure.aborted(failure);
+                case CONFLICT -> TransactionFailure.conflict(failure);
+                default -> failure;
+            };
         }
     }
 
     @Override
     public <T extends @Nullable Object> T inTransaction(BiFunction<Connection, Duration, T> work) {
         try {
-            return store.call(session -> committed(session.connection(), work));
+            return store.call(session -> committed(session, work));
         } catch (SQLException e) {
             throw store.failure("was not written, or may have been", e);
         }
     }
 
-    private <T extends @Nullable Object> T committed(Connection own, BiFunction<Connection, Duration, T> work)
+    private <T extends @Nullable Object> T committed(Session session, BiFunction<Connection, Duration, T> work)
             throws SQLException {
+        Connection own = session.connection();
         own.setAutoCommit(false);
         boolean committed = false;
         try {
@@ -140,7 +149,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
             own.clearWarnings();
             own.commit();
             committed = true;
-            Session.requireReplicated(own.getWarnings());
+            session.requireDurable(own.getWarnings());
             return result;
         } finally {
             if (!committed) {
@@ -154,7 +163,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public void ended(Connection connection) {
         try {
-            TransactionLimit.of(sessions.product()).clear(connection);
+            table.dialect().clearIdleLimit(connection);
         } catch (SQLException e) {
             LOG.debug("A connection could not be set back to what it was; it may be broken", e);
         }

@@ -1,6 +1,6 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.DatabaseProduct;
+import io.leasehold.internal.sql.Dialect;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -27,14 +27,9 @@ final class LeaseTable {
     private final String table;
     private final @Nullable String digest;
 
-    LeaseTable(String table, DatabaseProduct product) {
-        String stable = "concat_ws('|', " + LeaseRow.stableColumns() + ")";
+    LeaseTable(String table, Dialect dialect) {
         this.table = table;
-        this.digest = switch (product) {
-            case POSTGRESQL -> "hashtextextended(" + stable + ", 0)";
-            case MARIADB, MYSQL -> "left(sha2(" + stable + ", 256), 16)";
-            case H2, OTHER -> null;
-        };
+        this.digest = dialect.digestOf(LeaseRow.stableColumns());
     }
 
     /**

@@ -1,17 +1,15 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.Notices;
 import java.io.Closeable;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.PGConnection;
-import org.postgresql.PGNotification;
 
 /**
- * Announces hand-overs with PostgreSQL's {@code LISTEN} and {@code NOTIFY}. All leases share one channel, and the payload is
- * the lease's location. Only a process that has subscribed sends notifications, so other databases never get the statement.
- * Works without PostgreSQL's driver on the class path. Thread-safe.
+ * Announces hand-overs, if the database has {@link Notices}. All leases share one channel, and the payload is the lease's
+ * location. Only a process that has subscribed sends notifications. Thread-safe.
  */
 final class Notifications {
     private static final String CHANNEL = "leasehold";
@@ -19,15 +17,16 @@ final class Notifications {
     private record Watch(String location, Runnable onChange) {}
 
     private final List<Watch> watches = new CopyOnWriteArrayList<>();
-    private volatile boolean subscribed;
+    private volatile @Nullable Notices subscribed;
 
-    boolean isSubscribed() {
-        return subscribed;
-    }
-
-    /** Wraps a statement so that it notifies and returns one row if it writes. The location is the last parameter. */
-    static String withNotify(String sql) {
-        return "with written as (" + sql + " returning 1) select pg_notify('" + CHANNEL + "', ?) from written";
+    /**
+     * Wraps a statement so that it notifies and returns one row if it writes. The location is the last parameter. Null unless
+     * this process has subscribed.
+     */
+    @Nullable
+    String withNotify(String sql) {
+        Notices notices = subscribed;
+        return notices == null ? null : notices.withNotify(sql, CHANNEL);
     }
 
     Closeable watch(String location, Runnable onChange) {
@@ -38,14 +37,15 @@ final class Notifications {
 
     /** Subscribes the session, or dispatches the notifications that it has received. Returns false if it did neither. */
     boolean poll(Session session) throws SQLException {
-        if (watches.isEmpty() || !session.usesPostgresDriver()) {
+        Notices notices = watches.isEmpty() ? null : session.notices();
+        if (notices == null) {
             return false;
         }
         if (session.listens()) {
-            dispatch(session);
+            notices.received(session.connection()).forEach(this::dispatch);
         } else {
             session.listen(CHANNEL);
-            subscribed = true;
+            subscribed = notices;
             // Notifications that were sent before the subscription are lost.
             watches.forEach(watch -> watch.onChange().run());
         }
@@ -55,18 +55,13 @@ final class Notifications {
     /** The channel for a session that replaces another one; null for none. It misses no notification, so no watch is called. */
     @Nullable
     String channelToResume() {
-        return subscribed ? CHANNEL : null;
+        return subscribed == null ? null : CHANNEL;
     }
 
-    /** Reads for a millisecond, because an encrypted socket doesn't report whether data is available. */
-    private void dispatch(Session session) throws SQLException {
-        PGNotification[] received =
-                session.connection().unwrap(PGConnection.class).getNotifications(1);
-        for (PGNotification notification : received == null ? new PGNotification[0] : received) {
-            for (Watch watch : watches) {
-                if (watch.location().equals(notification.getParameter())) {
-                    watch.onChange().run();
-                }
+    private void dispatch(String location) {
+        for (Watch watch : watches) {
+            if (watch.location().equals(location)) {
+                watch.onChange().run();
             }
         }
     }

@@ -1,28 +1,25 @@
 package io.leasehold.jdbc;
 
+import java.util.Objects;
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.Dialects;
+import io.leasehold.internal.sql.SqlSession;
+import io.leasehold.internal.sql.Notices;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
-import java.sql.SQLTransientException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.PGConnection;
-import org.postgresql.util.PSQLWarning;
-import org.postgresql.util.ServerErrorMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A borrowed connection with auto-commit and timeouts. Closing it restores its settings and returns it to the pool. */
-final class Session implements AutoCloseable {
+final class Session implements SqlSession, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
-
-    /** The SQL state of a statement that may have completed. */
-    private static final String OUTCOME_UNKNOWN = "40003";
 
     private interface Step {
         void run() throws SQLException;
@@ -33,6 +30,7 @@ final class Session implements AutoCloseable {
     /** Restores the settings of the connection, in reverse order. */
     private final Deque<Step> undo = new ArrayDeque<>();
 
+    private final Dialect driver;
     private boolean listens;
     private volatile boolean aborted;
 
@@ -43,7 +41,7 @@ final class Session implements AutoCloseable {
     /**
      * May take a round trip to the database. Returns the connection to the pool if it fails.
      *
-     * @param channel a channel of PostgreSQL to {@link #listen} to within that round trip; null for none
+     * @param channel a channel to {@link #listen} to within that round trip; null for none
      */
     Session(Connection connection, JdbcStores.Options options, @Nullable String channel) throws SQLException {
         this.connection = connection;
@@ -55,9 +53,8 @@ final class Session implements AutoCloseable {
                 undo.push(() -> connection.setAutoCommit(false));
                 connection.setAutoCommit(true);
             }
-            if (product().equals("PostgreSQL")) {
-                overrideUnsafeSettings(channel);
-            }
+            driver = Dialects.ofDriver(connection);
+            driver.prepareSession(this, channel == null ? null : beginListening(channel));
         } catch (SQLException | RuntimeException | Error e) {
             close();
             throw e;
@@ -86,70 +83,41 @@ final class Session implements AutoCloseable {
         }
     }
 
-    /** Overrides settings that lose acknowledged commits in a crash, or that hide the warning about unreplicated ones. */
-    private void overrideUnsafeSettings(@Nullable String channel) throws SQLException {
-        String sql = "select name, before, set_config(name, wanted, false) from (values"
-                + " ('synchronous_commit', 'off', 'on'), ('client_min_messages', 'error', 'warning'))"
-                + " as settings (name, before, wanted) where current_setting(name, true) = before";
-        try (PreparedStatement statement = prepare(channel == null ? sql : sql + "; " + beginListening(channel))) {
-            statement.execute();
-            try (ResultSet changed = statement.getResultSet()) {
-                while (changed.next()) {
-                    String reset = "set " + changed.getString(1) + " = " + changed.getString(2);
-                    undo.push(() -> execute(reset));
-                }
-            }
-        }
+    /** Null if the database or its driver has none. */
+    @Nullable
+    Notices notices() throws SQLException {
+        return driver.notices(connection);
     }
 
-    /** The product name, which drivers know without a round trip. */
-    String product() throws SQLException {
-        return String.valueOf(connection.getMetaData().getDatabaseProductName());
-    }
-
-    boolean usesPostgresDriver() throws SQLException {
-        try {
-            return connection.isWrapperFor(PGConnection.class);
-        } catch (NoClassDefFoundError e) {
-            return false;
-        }
-    }
-
-    /** Subscribes to a channel of PostgreSQL until this session is closed. */
+    /** Subscribes to a channel of the {@link #notices} until this session is closed. */
     void listen(String channel) throws SQLException {
         execute(beginListening(channel));
     }
 
     /** Returns the statement that subscribes. If it fails, the session has to be closed. */
-    private String beginListening(String channel) {
-        undo.push(() -> execute("unlisten " + channel));
+    private String beginListening(String channel) throws SQLException {
+        Notices notices = Objects.requireNonNull(notices());
+        executeOnClose(notices.unlisten(channel));
         listens = true;
-        return "listen " + channel;
+        return notices.listen(channel);
     }
 
     boolean listens() {
         return listens;
     }
 
-    boolean execute(String sql) throws SQLException {
-        try (PreparedStatement statement = prepare(sql)) {
-            return statement.execute();
-        }
+    @Override
+    public void executeOnClose(String sql) {
+        undo.push(() -> execute(sql));
     }
 
-    /** The first column of a query's first row; empty if there is none. */
-    String value(String sql) throws SQLException {
-        try (PreparedStatement statement = prepare(sql);
-                ResultSet result = statement.executeQuery()) {
-            return result.next() ? String.valueOf(result.getString(1)) : "";
-        }
-    }
-
-    Connection connection() {
+    @Override
+    public Connection connection() {
         return connection;
     }
 
-    PreparedStatement prepare(String sql) throws SQLException {
+    @Override
+    public PreparedStatement prepare(String sql) throws SQLException {
         PreparedStatement statement = connection.prepareStatement(sql);
         try {
             statement.setQueryTimeout(options.timeoutSeconds());
@@ -161,33 +129,16 @@ final class Session implements AutoCloseable {
     }
 
     /** Returns whether the statement wrote exactly one row. */
-    static boolean write(PreparedStatement statement) throws SQLException {
+    boolean write(PreparedStatement statement) throws SQLException {
         int rows = statement.executeUpdate();
-        requireReplicated(statement.getWarnings());
+        requireDurable(statement.getWarnings());
         return rows == 1;
     }
 
-    /**
-     * Refuses a write that PostgreSQL's synchronous standby may not have. If a timeout ends the wait for the standby, the write
-     * succeeds with a warning, and a failover would lose it.
-     */
-    static void requireReplicated(@Nullable SQLWarning warnings) throws SQLException {
+    /** Refuses a write that a failover can lose. */
+    void requireDurable(@Nullable SQLWarning warnings) throws SQLException {
         for (SQLWarning warning = warnings; warning != null; warning = warning.getNextWarning()) {
-            if (isCancelledReplicationWait(warning)) {
-                throw new SQLTransientException(
-                        "PostgreSQL's synchronous standby hasn't confirmed the write", OUTCOME_UNKNOWN, warning);
-            }
-        }
-    }
-
-    /** Checks the routine, because the text of the warning depends on the server's language. */
-    private static boolean isCancelledReplicationWait(SQLWarning warning) {
-        try {
-            ServerErrorMessage message =
-                    warning instanceof PSQLWarning ofServer ? ofServer.getServerErrorMessage() : null;
-            return message != null && "SyncRepWaitForLSN".equals(message.getRoutine());
-        } catch (NoClassDefFoundError e) {
-            return false;
+            driver.requireDurable(warning);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.DatabaseProduct;
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.Dialects;
+import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.internal.Workers;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientException;
@@ -53,7 +55,7 @@ final class SessionExecutor {
     private final ExtraWorkers extras;
     private final List<Worker> workers = new ArrayList<>();
     private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
-    private volatile @Nullable DatabaseProduct product;
+    private volatile @Nullable Dialect dialect;
     private int openLeases;
 
     SessionExecutor(DataSource dataSource, JdbcStores.Options options, Notifications notifications) {
@@ -81,11 +83,11 @@ final class SessionExecutor {
     }
 
     /** The first call queries the server, so it must not come from a {@link Work}. */
-    DatabaseProduct product() throws SQLException {
-        DatabaseProduct known = product;
+    Dialect dialect() throws SQLException {
+        Dialect known = dialect;
         if (known == null) {
-            known = call(session -> DatabaseProduct.of(session.connection()));
-            product = known;
+            known = call(session -> Dialects.ofServer(session.connection()));
+            dialect = known;
         }
         return known;
     }

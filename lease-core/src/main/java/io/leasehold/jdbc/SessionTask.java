@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.SqlFailure;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;

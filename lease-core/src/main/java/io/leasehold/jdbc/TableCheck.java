@@ -1,6 +1,6 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.DatabaseProduct;
+import io.leasehold.internal.sql.Dialect;
 import java.sql.ResultSet;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
@@ -22,10 +22,10 @@ final class TableCheck {
         if (checked.contains(table)) {
             return;
         }
-        DatabaseProduct product = sessions.product();
+        Dialect dialect = sessions.dialect();
         boolean unused = sessions.call(session -> {
             if (!warned) {
-                ServerWarnings.log(session, product);
+                dialect.logWarnings(session);
                 warned = true;
             }
             session.execute("select " + columns + " from " + table + " where name = ''");

@@ -151,7 +151,7 @@ class DatabaseFailuresTest {
     @ParameterizedTest
     @ValueSource(strings = {"42P01", "42703", "42501"})
     void whatEndsTheStartDoesNotSayThatNoRestartIsNeeded(String state) {
-        assertThatThrownBy(() -> SqlFailure.requireSuitable(new SQLException("refused", state), "the lease", "lease"))
+        assertThatThrownBy(() -> Remedies.requireSuitable(new SQLException("refused", state), "the lease", "lease"))
                 .isInstanceOf(LeaseConfigurationException.class)
                 .message()
                 .doesNotContain("restart");

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.Dialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -40,7 +41,7 @@ class ServerWarningsTest {
 
     private static String warnings(String url) {
         try (HikariDataSource pool = pool(url);
-                LogCapture log = new LogCapture(ServerWarnings.class)) {
+                LogCapture log = new LogCapture(Dialect.class)) {
             Throwable missingTable = catchThrowable(new JdbcStores(pool, TestDatabase.PATIENT).state("orders")::check);
             return log.warnings() + " " + missingTable;
         }

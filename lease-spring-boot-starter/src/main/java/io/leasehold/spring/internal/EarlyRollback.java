@@ -1,11 +1,10 @@
 package io.leasehold.spring.internal;
 
-import io.leasehold.internal.DatabaseProduct;
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.Dialects;
 import io.leasehold.state.StateStoreException;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.transaction.NoTransactionException;
@@ -21,17 +20,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class EarlyRollback implements TransactionSynchronization {
 
-    private static final int NO_SUCH_SAVEPOINT = 1305;
+    private final Dialect.RollbackWatch watch;
 
-    private final Connection connection;
-    private final long rollbacksBefore;
-
-    private EarlyRollback(Connection connection) throws SQLException {
-        this.connection = connection;
-        try (Statement statement = connection.createStatement()) {
-            rollbacksBefore = rollbacks(statement);
-            statement.execute("savepoint leasehold");
-        }
+    private EarlyRollback(Dialect.RollbackWatch watch) {
+        this.watch = watch;
     }
 
     /** To be called at the start of a {@code @Transactional} method. */
@@ -53,8 +45,11 @@ public final class EarlyRollback implements TransactionSynchronization {
                 && jdbc.hasConnectionHolder()) {
             Connection connection = jdbc.getConnectionHolder().getConnection();
             try {
-                if (!(connection instanceof ConnectionProxy) && DatabaseProduct.MYSQL.matchesDriverOf(connection)) {
-                    TransactionSynchronizationManager.registerSynchronization(new EarlyRollback(connection));
+                Dialect.RollbackWatch watch = connection instanceof ConnectionProxy
+                        ? null
+                        : Dialects.ofDriver(connection).watchForRollback(connection);
+                if (watch != null) {
+                    TransactionSynchronizationManager.registerSynchronization(new EarlyRollback(watch));
                 }
             } catch (SQLException e) {
                 throw unknown(e);
@@ -62,35 +57,16 @@ public final class EarlyRollback implements TransactionSynchronization {
         }
     }
 
-    /** A rollback removes the savepoint. So does the implicit commit of a DDL statement, which loses nothing. */
     @Override
     public void beforeCommit(boolean readOnly) {
-        try (Statement statement = connection.createStatement()) {
-            if (!releaseSavepoint(statement) && rollbacks(statement) != rollbacksBefore) {
+        try {
+            if (watch.hasRolledBack()) {
                 throw new IllegalStateException(
                         "The database has rolled this transaction back, as it does after a deadlock,"
                                 + " and the work has caught that exception. Nothing is committed. Let such an exception propagate");
             }
         } catch (SQLException e) {
             throw unknown(e);
-        }
-    }
-
-    private static boolean releaseSavepoint(Statement statement) throws SQLException {
-        try {
-            statement.execute("release savepoint leasehold");
-            return true;
-        } catch (SQLException e) {
-            if (e.getErrorCode() == NO_SUCH_SAVEPOINT) {
-                return false;
-            }
-            throw e;
-        }
-    }
-
-    private static long rollbacks(Statement statement) throws SQLException {
-        try (ResultSet result = statement.executeQuery("show session status like 'Handler_rollback'")) {
-            return result.next() ? result.getLong(2) : 0;
         }
     }
 

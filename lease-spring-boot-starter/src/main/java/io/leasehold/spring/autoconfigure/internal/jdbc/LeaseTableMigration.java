@@ -1,10 +1,10 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.internal.sql.Dialects;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
@@ -43,13 +43,10 @@ final class LeaseTableMigration {
             ScriptUtils.executeSqlScript(
                     connection, new ClassPathResource(script, LeaseTableMigration.class.getClassLoader()));
         } catch (ScriptException e) {
-            if (script.endsWith("-h2.sql")) {
-                // A pooled connection in exclusive mode would block all others.
-                try (Statement statement = connection.createStatement()) {
-                    statement.execute("set exclusive 0");
-                } catch (SQLException notExclusive) {
-                    e.addSuppressed(notExclusive);
-                }
+            try {
+                Dialects.ofDriver(connection).cleanUpMigration(connection);
+            } catch (SQLException alsoFailed) {
+                e.addSuppressed(alsoFailed);
             }
             throw e;
         }

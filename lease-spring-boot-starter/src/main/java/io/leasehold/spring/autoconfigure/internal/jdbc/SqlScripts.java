@@ -1,10 +1,9 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
-import io.leasehold.internal.DatabaseProduct;
+import io.leasehold.internal.sql.Dialects;
 import io.leasehold.store.LeaseConfigurationException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Locale;
 import javax.sql.DataSource;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 
@@ -15,18 +14,18 @@ final class SqlScripts {
     /** Replaces {@code @@platform@@} in a location. */
     static String resolve(DataSource dataSource, String location) {
         try (Connection connection = dataSource.getConnection()) {
-            DatabaseProduct product = DatabaseProduct.of(connection);
-            if (product == DatabaseProduct.OTHER && DatabaseProduct.POSTGRESQL.matchesDriverOf(connection)) {
-                product = DatabaseProduct.POSTGRESQL;
+            String name = Dialects.ofServer(connection).scriptName();
+            if (name == null) {
+                name = Dialects.ofDriver(connection).scriptName();
             }
-            if (product == DatabaseProduct.OTHER) {
+            if (name == null) {
                 throw new LeaseConfigurationException(
                         "lease.jdbc.initialize-schema is set, but Leasehold has no script for the database "
-                                + DatabaseProduct.describe(connection) + ", and is not tested with it.",
+                                + Dialects.describeServer(connection) + ", and is not tested with it.",
                         "Use PostgreSQL, MySQL, MariaDB or H2, or another store. To try this database, create the tables"
                                 + " yourself and remove the property.");
             }
-            return location.replace("@@platform@@", product.name().toLowerCase(Locale.ROOT));
+            return location.replace("@@platform@@", name);
         } catch (SQLException e) {
             throw new CannotGetJdbcConnectionException(
                     "Can't determine the database for lease.jdbc.initialize-schema", e);

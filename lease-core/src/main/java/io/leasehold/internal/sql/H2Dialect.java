@@ -1,0 +1,89 @@
+package io.leasehold.internal.sql;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+import io.leasehold.internal.Workers;
+
+/** H2. It has no shared row lock, no idle timeout and no named lock. */
+final class H2Dialect extends Dialect {
+    /** How long the old leader gets to commit before it is aborted. H2 ends a wait for a lock after a second or two. */
+    private static final int ABORT_AFTER_MS = 200;
+
+    @Override
+    public String scriptName() {
+        return "h2";
+    }
+
+    @Override
+    boolean matchesDriver(String product) {
+        return product.equals("H2");
+    }
+
+    @Override
+    @Nullable
+    SqlFailure classify(SQLException failure) {
+        return switch (String.valueOf(failure.getSQLState())) {
+            case "42S04" -> SqlFailure.NO_TABLE;
+            case "90096" -> SqlFailure.DENIED;
+            case "90097" -> SqlFailure.READ_ONLY;
+            default -> null;
+        };
+    }
+
+    /** Spring Boot falls back to H2 in memory if no URL is set. */
+    @Override
+    public void logWarnings(SqlSession session) throws SQLException {
+        if (String.valueOf(session.connection().getMetaData().getURL()).startsWith("jdbc:h2:mem:")) {
+            LOG.warn("The lease's database is H2 in the memory of this process. Other instances don't share it, so each"
+                    + " of them can lead, and a restart loses the state. Outside of tests, use a database that all instances"
+                    + " reach (spring.datasource.url)");
+        } else {
+            LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
+                    + " A new leader that needs those rows has to wait");
+        }
+    }
+
+    /** A pooled connection in exclusive mode would block all others. */
+    @Override
+    public void cleanUpMigration(Connection connection) throws SQLException {
+        execute(connection, "set exclusive 0");
+    }
+
+    /** If the update waits for the lock of an idle transaction, another session ends that one. That needs admin rights. */
+    @Override
+    public boolean asSuccessor(SqlSession session, SqlSession.Others others, Update update)
+            throws SQLException {
+        String sql = "select abort_session(blocker.session_id) from information_schema.sessions successor"
+                + " join information_schema.sessions blocker on blocker.session_id = successor.blocker_id"
+                + " where blocker.session_state = 'SLEEP' and successor.session_id = "
+                + session.value("select session_id()");
+        AtomicBoolean waits = new AtomicBoolean(true);
+        CompletableFuture.delayedExecutor(ABORT_AFTER_MS, TimeUnit.MILLISECONDS, Workers.SHARED)
+                .execute(() -> {
+                    try {
+                        boolean unused = waits.get() && others.execute(sql);
+                    } catch (SQLException e) {
+                        LOG.warn(
+                                "Can't end the previous leader's transaction, which locks the state until its connection closes",
+                                e);
+                    }
+                });
+        try {
+            return update.run();
+        } finally {
+            waits.set(false);
+        }
+    }
+
+    @Override
+    public String tableIdentity() {
+        return """
+                select concat_ws('/', database_path(), table_catalog, table_schema) from information_schema.tables
+                where upper(table_name) = upper(?) and upper(table_schema) = upper(coalesce(nullif(?, ''), current_schema))
+                """;
+    }
+}

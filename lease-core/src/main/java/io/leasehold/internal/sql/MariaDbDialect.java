@@ -1,0 +1,64 @@
+package io.leasehold.internal.sql;
+
+import java.util.List;
+import java.sql.SQLException;
+
+/** What MariaDB does differently from MySQL. */
+final class MariaDbDialect extends MysqlDialect {
+    /**
+     * Snapshot isolation would fail every transaction during which another one has written the state. The statements check the
+     * latest version of the row themselves. It is a comment, because MySQL's driver doesn't run a query that begins with
+     * {@code set}.
+     */
+    private static final String WITHOUT_SNAPSHOT = "/*M! set statement innodb_snapshot_isolation = 0 for */ ";
+
+    /** Precedes each statement that locks the state's row in a transaction. */
+    private final String onLatestRow;
+
+    MariaDbDialect() {
+        this.onLatestRow = "";
+    }
+
+    private MariaDbDialect(long packetBytes, boolean hasSnapshotIsolation) {
+        super(packetBytes);
+        this.onLatestRow = hasSnapshotIsolation ? WITHOUT_SNAPSHOT : "";
+    }
+
+    @Override
+    public String scriptName() {
+        return "mariadb";
+    }
+
+    @Override
+    boolean matchesServer(String description) {
+        return description.contains("MariaDB");
+    }
+
+    @Override
+    public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {
+        return new MariaDbDialect(
+                packetBytes(session),
+                !session.value("show variables like 'innodb_snapshot_isolation'").isEmpty());
+    }
+
+    @Override
+    public String updateInTransaction(String update) {
+        return onLatestRow + super.updateInTransaction(update);
+    }
+
+    @Override
+    public String lock(String select) {
+        return onLatestRow + super.lock(select);
+    }
+
+    @Override
+    public String fence(String select) {
+        return onLatestRow + super.fence(select);
+    }
+
+    /** Together they cover all transactions, and take precedence over {@code idle_transaction_timeout}. */
+    @Override
+    List<String> idleTimeouts() {
+        return List.of("idle_write_transaction_timeout", "idle_readonly_transaction_timeout");
+    }
+}

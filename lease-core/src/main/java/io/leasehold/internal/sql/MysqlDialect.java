@@ -1,0 +1,210 @@
+package io.leasehold.internal.sql;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.function.UnaryOperator;
+import java.time.Duration;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.jspecify.annotations.Nullable;
+
+/** MySQL, through its own driver or MariaDB's. */
+class MysqlDialect extends Dialect {
+    /** The part of a packet that is reserved for the rest of the statement. */
+    private static final long STATEMENT_BYTES = 16L * 1024;
+
+    private static final int UNKNOWN_THREAD = 1094;
+    private static final int NO_SUCH_SAVEPOINT = 1305;
+
+    private final long packetBytes;
+
+    MysqlDialect() {
+        this(Long.MAX_VALUE);
+    }
+
+    MysqlDialect(long packetBytes) {
+        this.packetBytes = packetBytes;
+    }
+
+    @Override
+    public String scriptName() {
+        return "mysql";
+    }
+
+    @Override
+    boolean matchesDriver(String product) {
+        return product.equals("MySQL") || product.equals("MariaDB");
+    }
+
+    @Override
+    public String describeServer(Connection connection) throws SQLException {
+        return version(connection);
+    }
+
+    /** These SQL states say too little without the code. */
+    @Override
+    @Nullable
+    SqlFailure classify(SQLException failure) {
+        int code = failure.getErrorCode();
+        return switch (String.valueOf(failure.getSQLState())) {
+            case "23000" -> code == 1062 || code == 1586 ? SqlFailure.DUPLICATE : null;
+            case "HY000", "42000" ->
+                switch (code) {
+                    case 1290, 1792, 1836 -> SqlFailure.READ_ONLY;
+                    case 1044, 1142, 1143, 1227 -> SqlFailure.DENIED;
+                    default -> null;
+                };
+            // Connector/J refuses a write in a read-only session by itself.
+            case "S1009" -> String.valueOf(failure.getMessage()).contains("read-only") ? SqlFailure.READ_ONLY : null;
+            default -> null;
+        };
+    }
+
+    @Override
+    public void logWarnings(SqlSession session) {
+        String setting = "innodb_flush_log_at_trx_commit";
+        // MariaDB's 3 is as durable as 1.
+        warnOfLoss(session, setting, "select @@global." + setting, Set.of("0", "2"), "1");
+    }
+
+    @Override
+    public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {
+        return new MysqlDialect(packetBytes(session));
+    }
+
+    static long packetBytes(SqlSession session) throws SQLException {
+        return Long.parseLong(session.value("select @@max_allowed_packet"));
+    }
+
+    @Override
+    public String digestOf(String columns) {
+        return "left(sha2(concat_ws('|', " + columns + "), 256), 16)";
+    }
+
+    @Override
+    public String entriesDigest() {
+        return "sha2(convert(entries using utf8mb4), 256)";
+    }
+
+    /** The old entries then take no room in the packet. */
+    @Override
+    public boolean comparesEntriesByDigest() {
+        return true;
+    }
+
+    /** Escaping can double the size of a text. */
+    @Override
+    public long maxTextBytes() {
+        return (packetBytes - STATEMENT_BYTES) / 2;
+    }
+
+    @Override
+    public String fence(String select) {
+        return select + " lock in share mode";
+    }
+
+    /** The timeouts that end an idle transaction. They count whole seconds, and apply to the connection. */
+    List<String> idleTimeouts() {
+        return List.of("wait_timeout");
+    }
+
+    @Override
+    public void setIdleLimit(Connection transaction, Duration limit) throws SQLException {
+        long seconds = Math.max(1, limit.toSeconds());
+        setIdleTimeouts(transaction, name -> kept(name) + " = " + before(name) + ", " + name + " = " + seconds);
+    }
+
+    @Override
+    public void clearIdleLimit(Connection connection) throws SQLException {
+        setIdleTimeouts(connection, name -> name + " = " + before(name) + ", " + kept(name) + " = null");
+    }
+
+    private void setIdleTimeouts(Connection connection, UnaryOperator<String> change) throws SQLException {
+        if (!connection.isClosed()) {
+            execute(connection, "set " + idleTimeouts().stream().map(change).collect(Collectors.joining(", ")));
+        }
+    }
+
+    /** What a variable was before the first lock of the transaction. One that is not set is a text. */
+    private static String before(String name) {
+        return "cast(coalesce(" + kept(name) + ", @@" + name + ") as signed)";
+    }
+
+    private static String kept(String name) {
+        return "@lease_" + name;
+    }
+
+    @Override
+    public String tableIdentity() {
+        return """
+                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, table_schema)
+                from information_schema.columns
+                where table_name = ? and table_schema = coalesce(nullif(?, ''), database())
+                and column_name = 'entries' and privileges like '%select%update%'
+                """;
+    }
+
+    @Override
+    public void tag(Connection transaction, long key) throws SQLException {
+        execute(transaction, "select get_lock(" + lockName("connection_id()") + ", 0)", key);
+    }
+
+    @Override
+    public void untag(Connection connection, long key) throws SQLException {
+        if (!connection.isClosed()) {
+            execute(connection, "select release_lock(" + lockName("connection_id()") + ")", key);
+        }
+    }
+
+    @Override
+    public int abortTagged(SqlSession session, long key) throws SQLException {
+        String sql = "select id from information_schema.processlist where id <> connection_id() and is_used_lock("
+                + lockName("id") + ") = id";
+        List<Long> ids = numbers(session, sql, key);
+        for (long id : ids) {
+            try {
+                session.execute("kill " + id);
+            } catch (SQLException e) {
+                if (e.getErrorCode() != UNKNOWN_THREAD) {
+                    throw e;
+                }
+            }
+        }
+        return ids.size();
+    }
+
+    /** Named locks are exclusive, so each connection needs its own. */
+    private static String lockName(String connectionId) {
+        return "concat('leasehold-', ?, '-', " + connectionId + ")";
+    }
+
+    /** A rollback removes the savepoint. So does the implicit commit of a DDL statement, which loses nothing. */
+    @Override
+    public RollbackWatch watchForRollback(Connection transaction) throws SQLException {
+        long rollbacksBefore = rollbacks(transaction);
+        execute(transaction, "savepoint leasehold");
+        return () -> !releaseSavepoint(transaction) && rollbacks(transaction) != rollbacksBefore;
+    }
+
+    private static boolean releaseSavepoint(Connection transaction) throws SQLException {
+        try {
+            execute(transaction, "release savepoint leasehold");
+            return true;
+        } catch (SQLException e) {
+            if (e.getErrorCode() == NO_SUCH_SAVEPOINT) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    private static long rollbacks(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery("show session status like 'Handler_rollback'")) {
+            return result.next() ? result.getLong(2) : 0;
+        }
+    }
+}

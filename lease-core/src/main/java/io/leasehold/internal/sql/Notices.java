@@ -1,0 +1,18 @@
+package io.leasehold.internal.sql;
+
+import java.util.List;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** How a database notifies its sessions. */
+public interface Notices {
+    String listen(String channel);
+
+    String unlisten(String channel);
+
+    /** Wraps a statement so that it notifies and returns one row if it writes. The payload is the last parameter. */
+    String withNotify(String write, String channel);
+
+    /** The payloads that have arrived since the last call. Doesn't wait for any. */
+    List<String> received(Connection connection) throws SQLException;
+}

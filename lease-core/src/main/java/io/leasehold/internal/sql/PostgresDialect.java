@@ -1,0 +1,209 @@
+package io.leasehold.internal.sql;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import java.time.Duration;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
+import org.postgresql.util.PSQLWarning;
+import org.postgresql.util.ServerErrorMessage;
+import java.sql.SQLTransientException;
+
+/** PostgreSQL. Works without its driver on the class path. */
+final class PostgresDialect extends Dialect {
+    /** The SQL state of a statement that may have completed. */
+    private static final String OUTCOME_UNKNOWN = "40003";
+    /** Lasts for the rest of the transaction. */
+    private static final String IDLE_LIMIT =
+            " and set_config('idle_in_transaction_session_timeout', ?, true) is not null";
+    // Transactions that share the lock of a row can keep a writer waiting for ever. So all queue for an advisory lock first.
+    private static final String QUEUE_AS_READER =
+            " and pg_advisory_xact_lock_shared(hashtextextended(name, tableoid::bigint)) is not null";
+    private static final String QUEUE_AS_WRITER =
+            " and pg_advisory_xact_lock(hashtextextended(name, tableoid::bigint)) is not null";
+
+    @Override
+    public String scriptName() {
+        return "postgresql";
+    }
+
+    @Override
+    boolean matchesDriver(String product) {
+        return product.equals("PostgreSQL");
+    }
+
+    @Override
+    public String describeServer(Connection connection) throws SQLException {
+        return version(connection);
+    }
+
+    @Override
+    boolean matchesServer(String description) {
+        return description.startsWith("PostgreSQL");
+    }
+
+    @Override
+    @Nullable
+    SqlFailure classify(SQLException failure) {
+        return switch (String.valueOf(failure.getSQLState())) {
+            case "40P01" -> SqlFailure.CONFLICT;
+            case "25P02" -> SqlFailure.ABORTED;
+            case "42P01" -> SqlFailure.NO_TABLE;
+            case "42P05", "26000" -> SqlFailure.POOLER;
+            default -> null;
+        };
+    }
+
+    @Override
+    public void logWarnings(SqlSession session) throws SQLException {
+        warnOfLoss(session, "fsync", "show fsync", Set.of("off"), "on");
+        if (usesOwnDriver(session.connection())) {
+            // A pooler invents the process id that it reports to the driver.
+            PGConnection driver = session.connection().unwrap(PGConnection.class);
+            if (driver.getPrepareThreshold() != 0
+                    && !session.value("select pg_backend_pid()").equals(Integer.toString(driver.getBackendPID()))) {
+                LOG.warn("The connections to PostgreSQL pass through a pooler. {}", SqlFailure.POOLER_ADVICE);
+            }
+        }
+    }
+
+    private static boolean usesOwnDriver(Connection connection) throws SQLException {
+        try {
+            return connection.isWrapperFor(PGConnection.class);
+        } catch (NoClassDefFoundError e) {
+            return false;
+        }
+    }
+
+    /** These settings lose acknowledged commits in a crash, or hide the warning about unreplicated ones. */
+    @Override
+    public void prepareSession(SqlSession session, @Nullable String next) throws SQLException {
+        String sql = "select name, before, set_config(name, wanted, false) from (values"
+                + " ('synchronous_commit', 'off', 'on'), ('client_min_messages', 'error', 'warning'))"
+                + " as settings (name, before, wanted) where current_setting(name, true) = before";
+        try (PreparedStatement statement = session.prepare(next == null ? sql : sql + "; " + next)) {
+            statement.execute();
+            try (ResultSet changed = statement.getResultSet()) {
+                while (changed.next()) {
+                    session.executeOnClose("set " + changed.getString(1) + " = " + changed.getString(2));
+                }
+            }
+        }
+    }
+
+    /** If a timeout ends the wait for the synchronous standby, the write succeeds with a warning. */
+    @Override
+    public void requireDurable(SQLWarning warning) throws SQLException {
+        if (isCancelledReplicationWait(warning)) {
+            throw new SQLTransientException(
+                    "PostgreSQL's synchronous standby hasn't confirmed the write", OUTCOME_UNKNOWN, warning);
+        }
+    }
+
+    /** Checks the routine, because the text of the warning depends on the server's language. */
+    private static boolean isCancelledReplicationWait(SQLWarning warning) {
+        try {
+            ServerErrorMessage message =
+                    warning instanceof PSQLWarning ofServer ? ofServer.getServerErrorMessage() : null;
+            return message != null && "SyncRepWaitForLSN".equals(message.getRoutine());
+        } catch (NoClassDefFoundError e) {
+            return false;
+        }
+    }
+
+    @Override
+    public @Nullable Notices notices(Connection connection) throws SQLException {
+        return usesOwnDriver(connection) ? new ListenAndNotify() : null;
+    }
+
+    @Override
+    public String digestOf(String columns) {
+        return "hashtextextended(concat_ws('|', " + columns + "), 0)";
+    }
+
+    @Override
+    public String entriesDigest() {
+        return "encode(sha256(convert_to(entries, 'UTF8')), 'hex')";
+    }
+
+    @Override
+    public String updateAlone(String update) {
+        return update + QUEUE_AS_WRITER;
+    }
+
+    @Override
+    public String updateInTransaction(String update) {
+        return update + IDLE_LIMIT + QUEUE_AS_WRITER;
+    }
+
+    @Override
+    public String lock(String select) {
+        return select + IDLE_LIMIT + QUEUE_AS_WRITER + " for update";
+    }
+
+    @Override
+    public String fence(String select) {
+        return select + IDLE_LIMIT + QUEUE_AS_READER + " for share";
+    }
+
+    @Override
+    public void bindIdleLimit(PreparedStatement statement, int parameter, Duration limit) throws SQLException {
+        statement.setString(parameter, Long.toString(Math.min(Integer.MAX_VALUE, Math.max(1, limit.toMillis()))));
+    }
+
+    @Override
+    public String tableIdentity() {
+        return """
+                select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), c.oid)
+                from pg_class c join pg_namespace n on n.oid = c.relnamespace
+                where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid))
+                and has_schema_privilege(n.oid, 'usage')
+                and has_table_privilege(c.oid, 'select') and has_table_privilege(c.oid, 'update')
+                """;
+    }
+
+    @Override
+    public void tag(Connection transaction, long key) throws SQLException {
+        execute(transaction, "select pg_advisory_xact_lock_shared(?)", key);
+    }
+
+    @Override
+    public int abortTagged(SqlSession session, long key) throws SQLException {
+        String sql = "select pid, pg_terminate_backend(pid) from pg_locks"
+                + " where locktype = 'advisory' and objsubid = 1 and (classid::bigint << 32 | objid::bigint) = ?";
+        return numbers(session, sql, key).size();
+    }
+
+    private static final class ListenAndNotify implements Notices {
+        @Override
+        public String listen(String channel) {
+            return "listen " + channel;
+        }
+
+        @Override
+        public String unlisten(String channel) {
+            return "unlisten " + channel;
+        }
+
+        @Override
+        public String withNotify(String write, String channel) {
+            return "with written as (" + write + " returning 1) select pg_notify('" + channel + "', ?) from written";
+        }
+
+        /** Reads for a millisecond, because an encrypted socket doesn't report whether data is available. */
+        @Override
+        public List<String> received(Connection connection) throws SQLException {
+            PGNotification[] received = connection.unwrap(PGConnection.class).getNotifications(1);
+            return received == null
+                    ? List.of()
+                    : Stream.of(received).map(PGNotification::getParameter).toList();
+        }
+    }
+}

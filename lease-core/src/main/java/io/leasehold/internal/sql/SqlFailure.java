@@ -1,0 +1,66 @@
+package io.leasehold.internal.sql;
+
+import java.util.Set;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.sql.SQLNonTransientConnectionException;
+
+/** What a database's refusal means. */
+public enum SqlFailure {
+    /** The row is there already. */
+    DUPLICATE,
+    /** The statement lost against another and was undone; nothing was written. */
+    CONFLICT,
+    /** An earlier statement has failed, and the transaction takes no further one. */
+    ABORTED,
+    NO_TABLE,
+    OTHER_COLUMNS,
+    DENIED,
+    READ_ONLY,
+    /** A prepared statement is missing or exists twice, because a pooler has switched the server connection. */
+    POOLER,
+    OTHER;
+
+    public static final String POOLER_ADVICE = "With PgBouncer in transaction mode, add prepareThreshold=0 to the JDBC URL,"
+            + " or set max_prepared_statements in PgBouncer 1.21 or later.";
+    /** The SQL state for a column that is not the one that is meant. */
+    public static final String OTHER_COLUMN = "42703";
+
+    private static final Set<String> HARMLESS_CLASSES = Set.of("08", "40", "53", "57");
+
+    /** Asks every dialect, because a failure can come before the database is known. */
+    public static SqlFailure of(SQLException failure) {
+        for (Dialect dialect : Dialects.TESTED) {
+            SqlFailure kind = dialect.classify(failure);
+            if (kind != null) {
+                return kind;
+            }
+        }
+        return switch (String.valueOf(failure.getSQLState())) {
+            case "23505" -> DUPLICATE;
+            // 40003 is in the same class, and says that the outcome is not known.
+            case "40001", "40002" -> CONFLICT;
+            case "25006" -> READ_ONLY;
+            case "42S02", "3F000" -> NO_TABLE;
+            case OTHER_COLUMN, "42S22" -> OTHER_COLUMNS;
+            case "42501" -> DENIED;
+            default -> OTHER;
+        };
+    }
+
+    /** Whether the failure is one of the connection, of concurrency, of resources or of an operator's. */
+    public static boolean showsNoValue(SQLException failure) {
+        if (failure instanceof SQLTransientConnectionException
+                || failure instanceof SQLNonTransientConnectionException) {
+            return true;
+        }
+        String state = String.valueOf(failure.getSQLState());
+        return HARMLESS_CLASSES.stream().anyMatch(state::startsWith);
+    }
+
+    /** The failure in one line that shows no value of any column. */
+    public static String code(SQLException failure) {
+        return failure.getClass().getSimpleName() + ", SQL state " + failure.getSQLState() + ", code "
+                + failure.getErrorCode();
+    }
+}

@@ -1,0 +1,5 @@
+/** What differs between SQL databases: one {@link io.leasehold.internal.sql.Dialect} for each. Not API. */
+@NullMarked
+package io.leasehold.internal.sql;
+
+import org.jspecify.annotations.NullMarked;
