@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import java.sql.SQLException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -9,13 +10,21 @@ final class Format1Table {
 
     private Format1Table() {}
 
+    /** Whether the table has the columns of that release. False if that is unknown. */
+    static boolean exists(String table, SessionExecutor sessions) {
+        try {
+            return sessions.call(session -> session.execute("select name, epoch, sequence, holder, claim, ttl,"
+                    + " expires_at, released from " + table + " where 1 = 0"));
+        } catch (SQLException e) {
+            return false;
+        }
+    }
+
     static String remedy(String table) {
-        return "If it is a table of leases without the columns state, process and terms, add them with the script"
-                + " io/leasehold/jdbc/migrate-1-to-2-<database>.sql"
-                + (table.equals("lease")
-                        ? ", or set lease.jdbc.initialize-schema to always."
-                        : ", with " + table + " as the table name.")
-                + " See lease-core/docs/upgrading.md.";
+        return "The table " + table + " has other columns than expected. If it lacks the columns state, process and terms,"
+                + " add them with the script io/leasehold/jdbc/migrate-1-to-2-<database>.sql"
+                + (table.equals("lease") ? "" : ", with " + table + " as the table name")
+                + ", or set lease.jdbc.initialize-schema to always. See lease-core/docs/upgrading.md.";
     }
 
     /**

@@ -43,6 +43,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     private final JdbcStores.Options options;
     private final String table;
     private final SessionExecutor sessions;
+    private final Remedies remedies;
     private final TableCheck tableCheck;
     private final Notifications notifications;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -59,6 +60,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         this.options = options;
         this.table = options.leaseTable();
         this.sessions = sessions;
+        this.remedies = Remedies.forLeases(table, sessions);
         this.tableCheck = tableCheck;
         this.notifications = notifications;
         sessions.leaseOpened();
@@ -239,7 +241,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         try {
             tableCheck.run(table, LeaseRow.columns());
         } catch (SQLException e) {
-            Remedies.requireSuitable(e, "the lease at " + location(), table);
+            remedies.requireSuitable(e, "the lease at " + location());
             throw failure("could not be read", e);
         }
     }
@@ -263,7 +265,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
     }
 
     private LeaseStoreException failure(String what, SQLException cause) {
-        String advice = Remedies.of(cause, table);
+        String advice = remedies.of(cause);
         return new LeaseStoreException(
                 "The lease at " + location() + " " + what + ": " + (advice == null ? cause : advice), cause);
     }

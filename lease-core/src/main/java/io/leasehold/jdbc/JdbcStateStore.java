@@ -46,6 +46,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     private final boolean isPartition;
     private final String table;
     private final SessionExecutor sessions;
+    private final Remedies remedies;
     private volatile @Nullable Cached cached;
 
     JdbcStateStore(StateTable shared, String name, boolean isPartition) {
@@ -55,6 +56,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
         this.isPartition = isPartition;
         this.table = shared.options.stateTable();
         this.sessions = shared.sessions;
+        this.remedies = Remedies.forStates(table);
     }
 
     /**
@@ -267,7 +269,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
         try {
             shared.check.run(table, COLUMNS);
         } catch (SQLException e) {
-            Remedies.requireSuitable(e, "the state at " + location(), table);
+            remedies.requireSuitable(e, "the state at " + location());
             throw failure("could not be read", e);
         }
     }
@@ -283,7 +285,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
      */
     StateStoreException failure(String what, SQLException cause) {
         String prefix = "The state at " + location() + " " + what + ": ";
-        String advice = Remedies.of(cause, table);
+        String advice = remedies.of(cause);
         if (advice == null && !SqlFailure.showsNoValue(cause)) {
             return new StateStoreException(prefix + SqlFailure.code(cause));
         }

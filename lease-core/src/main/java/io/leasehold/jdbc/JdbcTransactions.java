@@ -53,6 +53,16 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     }
 
     @Override
+    public boolean leadsElsewhere(Connection connection) {
+        try {
+            return table.identity.leadsElsewhere(connection, name);
+        } catch (SQLException e) {
+            LOG.debug("Can't tell where a transaction's connection leads, so it tries the fence", e);
+            return false;
+        }
+    }
+
+    @Override
     public void tag(Connection transaction, StateRecord term) {
         try {
             new TermTag(table.dialect(), name, term).addTo(transaction);
@@ -73,61 +83,86 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public boolean fence(Connection transaction, Duration limit, StateRecord term) {
         String select = "select epoch from " + options.stateTable() + " where name = ? and epoch = ? and holder = ?";
-        return run(transaction, limit, dialect -> {
-            try (PreparedStatement statement = transaction.prepareStatement(dialect.fence(select))) {
-                statement.setString(1, name);
-                statement.setLong(2, term.epoch());
-                statement.setString(3, term.holder());
-                dialect.bindIdleLimit(statement, 4, limit);
-                try (ResultSet result = statement.executeQuery()) {
-                    return result.next();
+        try {
+            Dialect dialect = limited(transaction, limit);
+            for (String sql : dialect.fences(select)) {
+                try (PreparedStatement statement = transaction.prepareStatement(sql)) {
+                    dialect.bindIdleLimit(statement, 4, limit);
+                    if (finds(statement, term)) {
+                        return true;
+                    }
                 }
             }
-        });
+            return false;
+        } catch (SQLException e) {
+            // At repeatable read, a takeover shows as a conflict.
+            if (SqlFailure.of(e) == SqlFailure.CONFLICT && isReplaced(term)) {
+                return false;
+            }
+            throw failure(e, true);
+        }
+    }
+
+    private boolean isReplaced(StateRecord term) {
+        StateRecord found = store.read();
+        return found != null && found.epoch() > term.epoch();
+    }
+
+    private boolean finds(PreparedStatement statement, StateRecord term) throws SQLException {
+        statement.setString(1, name);
+        statement.setLong(2, term.epoch());
+        statement.setString(3, term.holder());
+        try (ResultSet result = statement.executeQuery()) {
+            return result.next();
+        }
     }
 
     @Override
     public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
-        return run(transaction, limit, dialect -> {
+        try {
+            Dialect dialect = limited(transaction, limit);
             try (PreparedStatement statement =
                     transaction.prepareStatement(dialect.updateInTransaction(store.update(true)))) {
                 store.bindUpdate(statement, expected, next);
                 dialect.bindIdleLimit(statement, 11, limit);
                 return statement.executeUpdate() == 1;
             }
-        });
+        } catch (SQLException e) {
+            throw failure(e, false);
+        }
     }
 
     @Override
     public @Nullable StateRecord lock(Connection transaction, Duration limit) {
-        return run(transaction, limit, dialect -> {
-                    try (PreparedStatement statement = transaction.prepareStatement(dialect.lock(store.select()))) {
-                        dialect.bindIdleLimit(statement, 2, limit);
-                        return store.read(statement);
-                    }
-                })
-                .orElse(null);
-    }
-
-    /** A statement that takes a lock. */
-    private interface Locking<T> {
-        T run(Dialect dialect) throws SQLException;
-    }
-
-    /** {@link #ended} has to follow. */
-    private <T> T run(Connection transaction, Duration limit, Locking<T> statement) {
         try {
-            Dialect dialect = table.dialect();
-            dialect.setIdleLimit(transaction, limit);
-            return statement.run(dialect);
+            Dialect dialect = limited(transaction, limit);
+            try (PreparedStatement statement = transaction.prepareStatement(dialect.lock(store.select()))) {
+                dialect.bindIdleLimit(statement, 2, limit);
+                return store.read(statement).orElse(null);
+            }
         } catch (SQLException e) {
-            StateStoreException failure = store.failure("could not be locked or written by a transaction", e);
-            throw switch (SqlFailure.of(e)) {
-                case ABORTED -> TransactionFailure.aborted(failure);
-                case CONFLICT -> TransactionFailure.conflict(failure);
-                default -> failure;
-            };
+            throw failure(e, false);
         }
+    }
+
+    /** Precedes each statement that takes a lock. {@link #ended} has to follow. */
+    private Dialect limited(Connection transaction, Duration limit) throws SQLException {
+        Dialect dialect = table.dialect();
+        dialect.setIdleLimit(transaction, limit);
+        return dialect;
+    }
+
+    private StateStoreException failure(SQLException cause, boolean isOnlyFence) {
+        StateStoreException failure = store.failure("could not be locked or written by a transaction", cause);
+        return switch (SqlFailure.of(cause)) {
+            case ABORTED -> TransactionFailure.aborted(failure);
+            case CONFLICT -> {
+                String remedy = table.explainConflict(isOnlyFence);
+                yield TransactionFailure.conflict(
+                        remedy == null ? failure : new StateStoreException(failure.getMessage() + ". " + remedy, cause));
+            }
+            default -> failure;
+        };
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import java.util.function.BooleanSupplier;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 import io.leasehold.internal.sql.SqlFailure;
@@ -8,16 +9,32 @@ import io.leasehold.store.UnsuitableStoreException;
 /** What to do about a failure of the database. An application that waits says it, and so does one that doesn't start. */
 @SuppressWarnings("deprecation")
 final class Remedies {
-    private Remedies() {}
+    private final String table;
+    private final String property;
+    private final BooleanSupplier isFormat1;
+
+    private Remedies(String table, String property, BooleanSupplier isFormat1) {
+        this.table = table;
+        this.property = property;
+        this.isFormat1 = isFormat1;
+    }
+
+    static Remedies forLeases(String table, SessionExecutor sessions) {
+        return new Remedies(table, "lease.jdbc.table", () -> Format1Table.exists(table, sessions));
+    }
+
+    static Remedies forStates(String table) {
+        return new Remedies(table, "lease.jdbc.state-table", () -> false);
+    }
 
     /**
      * Tells failures apart that only a person can mend, by a change in the database.
      *
      * @throws LeaseConfigurationException where this is such a failure
      */
-    static void requireSuitable(SQLException failure, String what, String table) {
+    void requireSuitable(SQLException failure, String what) {
         SqlFailure kind = SqlFailure.of(failure);
-        String advice = of(failure, table);
+        String advice = of(failure);
         boolean needsAPerson =
                 kind == SqlFailure.NO_TABLE || kind == SqlFailure.OTHER_COLUMNS || kind == SqlFailure.DENIED;
         if (needsAPerson && advice != null) {
@@ -27,18 +44,28 @@ final class Remedies {
     }
 
     /** Null where the failure has to speak for itself. */
-    static @Nullable String of(SQLException failure, String table) {
+    @Nullable
+    String of(SQLException failure) {
         return switch (SqlFailure.of(failure)) {
             case NO_TABLE ->
                 "There is no table " + table + " that this user can see. Create it with the script"
                         + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. The Spring Boot starter creates"
-                        + " the tables lease and lease_state if lease.jdbc.initialize-schema is always.";
+                        + " it if lease.jdbc.initialize-schema is always.";
             case OTHER_COLUMNS ->
-                "The table " + table + " has other columns than expected. Compare it with the script"
-                        + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. "
-                        + Format1Table.remedy(table);
+                isFormat1.getAsBoolean()
+                        ? Format1Table.remedy(table)
+                        : "The table " + table + " has other columns than Leasehold needs. If it belongs to your application,"
+                                + " choose another name with " + property + ", or without Spring in JdbcStores.Options."
+                                + " Otherwise compare it with the script io/leasehold/jdbc/schema-<database>.sql of the"
+                                + " library's jar.";
             case DENIED ->
                 "The database user lacks a permission on table " + table + ". Grant it select, insert and update.";
+            case LOGIN_REFUSED ->
+                "The database refuses the login (" + SqlFailure.code(failure) + "). Check the user and the password of the"
+                        + " data source, and whether that user may connect from this host.";
+            case NO_DATABASE ->
+                "The server has no such database (" + SqlFailure.code(failure) + "). Create it, or correct the data source's"
+                        + " URL or the schema in " + property + ".";
             case READ_ONLY ->
                 "The database takes no writes at present: it is a replica, or was set to read-only. That says nothing"
                         + " about who holds the lease. Connect to the primary, or wait until it takes writes again.";

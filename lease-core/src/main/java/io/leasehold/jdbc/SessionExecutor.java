@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import java.util.Objects;
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.Dialects;
 import io.leasehold.internal.sql.SqlFailure;
@@ -56,6 +57,9 @@ final class SessionExecutor {
     private final List<Worker> workers = new ArrayList<>();
     private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
     private volatile @Nullable Dialect dialect;
+    /** Why the last attempt to connect has failed; null if it hasn't. */
+    private volatile @Nullable Throwable refusal;
+
     private int openLeases;
 
     SessionExecutor(DataSource dataSource, JdbcStores.Options options, Notifications notifications) {
@@ -159,7 +163,7 @@ final class SessionExecutor {
             String message = queue.contains(task)
                     ? "The pool gave no connection within " + limit
                             + ": the database may be down, or all connections may be in use."
-                            + " If the application needs them all, enlarge the pool"
+                            + " If the application needs them all, enlarge the pool" + describeRefusal()
                     : "The database didn't answer within " + limit;
             throw new SQLTimeoutException(message, CONNECTION_FAILURE, e);
         } catch (InterruptedException e) {
@@ -177,6 +181,12 @@ final class SessionExecutor {
                 Workers.SHARED.execute(task::cancel);
             }
         }
+    }
+
+    /** A pool keeps trying for longer than a call waits, and then wraps the driver's exception. */
+    private String describeRefusal() {
+        Throwable last = refusal;
+        return last == null ? "" : ". Its last attempt failed with " + Objects.requireNonNullElse(last.getCause(), last);
     }
 
     private <T> T submitAndWait(SessionTask<T> task) throws TimeoutException, InterruptedException, ExecutionException {
@@ -302,9 +312,11 @@ final class SessionExecutor {
             try {
                 session = connect(predecessor == null ? null : notifications.channelToResume());
             } catch (Throwable e) {
+                refusal = e;
                 connectFailed(this, e);
                 return;
             }
+            refusal = null;
             state = State.BUSY;
             Workers.repeat(() -> runNext(session));
         }

@@ -39,6 +39,12 @@ final class StateTable {
         adapted = dialect.adaptTo(session, options.stateTable());
     }
 
+    @Nullable
+    String explainConflict(boolean isOnlyFence) {
+        Dialect known = adapted;
+        return known == null ? null : known.explainConflict(options.stateTable(), isOnlyFence);
+    }
+
     long sizeLimit() {
         Dialect known = adapted;
         return known == null ? SIZE_LIMIT : Math.min(SIZE_LIMIT, known.maxTextBytes());

@@ -8,12 +8,13 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * Recognizes the state table on the connections of another pool. URLs can't tell that: two may name one database, and one may
+ * Recognizes the state table on the connection of a transaction. URLs can't tell that: two may name one database, and one may
  * lead to several schemas. Only the catalog is queried, because on PostgreSQL a missing table would abort the transaction.
  * Thread-safe.
  */
 final class TableIdentity {
     private final SessionExecutor sessions;
+    private final String qualifiedTable;
     private final String schema;
     private final String table;
     private volatile Optional<String> own = Optional.empty();
@@ -21,6 +22,7 @@ final class TableIdentity {
     TableIdentity(SessionExecutor sessions, String qualifiedTable) {
         int dot = qualifiedTable.indexOf('.');
         this.sessions = sessions;
+        this.qualifiedTable = qualifiedTable;
         this.schema = dot < 0 ? "" : qualifiedTable.substring(0, dot);
         this.table = qualifiedTable.substring(dot + 1);
     }
@@ -33,11 +35,40 @@ final class TableIdentity {
             return false;
         }
         Optional<String> other = read(query, connection);
-        if (other.isPresent() && !other.equals(own)) {
+        return other.isPresent() && isOwn(query, other);
+    }
+
+    /**
+     * Whether there is proof that the connection doesn't reach the state. In case of doubt, its transaction has to try the
+     * fence, and fails if it was wrong. That applies if the lease's own connection doesn't find the table either. It also
+     * applies to a copy of the state, because that may be a former primary, which must not take rows without their checkpoint.
+     */
+    boolean leadsElsewhere(Connection connection, String state) throws SQLException {
+        Dialect dialect = sessions.dialect();
+        String query = dialect.tableIdentity();
+        if (query == null) {
+            return false;
+        }
+        Optional<String> other = dialect.matchesDriverOf(connection) ? read(query, connection) : Optional.empty();
+        return !isOwn(query, other) && own.isPresent() && (other.isEmpty() || !hasRow(connection, state));
+    }
+
+    private boolean isOwn(String query, Optional<String> other) throws SQLException {
+        if (other.isEmpty() || !other.equals(own)) {
             // A restart or a failover changes the identity.
             own = sessions.call(session -> read(query, session.connection()));
         }
-        return other.isPresent() && other.equals(own);
+        return other.equals(own);
+    }
+
+    private boolean hasRow(Connection connection, String state) throws SQLException {
+        try (PreparedStatement statement =
+                connection.prepareStatement("select 1 from " + qualifiedTable + " where name = ?")) {
+            statement.setString(1, state);
+            try (ResultSet result = statement.executeQuery()) {
+                return result.next();
+            }
+        }
     }
 
     private Optional<String> read(String query, Connection connection) throws SQLException {

@@ -34,7 +34,10 @@ final class TermTag {
     }
 
     void addTo(Connection transaction) throws SQLException {
-        dialect.tag(transaction, key);
+        // A routing data source can lead to another product.
+        if (dialect.matchesDriverOf(transaction)) {
+            dialect.tag(transaction, key);
+        }
     }
 
     void removeFrom(Connection connection) throws SQLException {

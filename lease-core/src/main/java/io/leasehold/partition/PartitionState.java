@@ -95,6 +95,11 @@ final class PartitionState extends TransactionalState implements SizeLimited {
     }
 
     @Override
+    public boolean leadsElsewhere(Connection connection) {
+        return stored.leadsElsewhere(connection);
+    }
+
+    @Override
     public void tag(Connection transaction) {
         stored.tag(transaction);
     }

@@ -1,5 +1,7 @@
 package io.leasehold.state;
 
+import java.util.function.Predicate;
+import io.leasehold.internal.sql.StateQueries;
 import io.leasehold.store.StateVersion;
 import java.sql.Connection;
 import java.time.Duration;
@@ -19,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * write it. Each write names the version that it replaces, and a refused write is reapplied to the current version, so
  * none is lost.
  */
-final class ConditionalSession implements StateSession {
+final class ConditionalSession implements StateSession, StateQueries {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionalSession.class);
     private static final int MAX_TRIES = 4;
 
@@ -207,6 +209,12 @@ final class ConditionalSession implements StateSession {
     }
 
     @Override
+    public boolean leadsElsewhere(Connection connection) {
+        ConditionalStateStore.Database database = store.database();
+        return database != null && database.leadsElsewhere(connection);
+    }
+
+    @Override
     public void tag(Connection transaction) {
         ConditionalStateStore.Database database = store.database();
         if (database != null) {
@@ -249,6 +257,15 @@ final class ConditionalSession implements StateSession {
         };
     }
 
+    @Override
+    public boolean whenUnlocked(Predicate<Connection> query) {
+        ConditionalStateStore.Database database = Objects.requireNonNull(store.database());
+        return database.inTransaction((own, limit) -> {
+            StateRecord unused = database.lock(own, limit);
+            return query.test(own);
+        });
+    }
+
     /** Updates optimistically. On a conflict, locks the row and retries. */
     private StateRecord write(
             ConditionalStateStore.Database database,
@@ -279,7 +296,7 @@ final class ConditionalSession implements StateSession {
         }
         return new StateStoreException("The state at " + store.location()
                 + " was deleted or set back. Its leader checks it with the next renewal; until then no transaction can"
-                + " include it.");
+                + " include it. Otherwise the transaction began before the term, or its database has a copy of the state.");
     }
 
     /** Whether the record is the result of the write, or of later writes that built on it. */

@@ -141,6 +141,17 @@ public abstract class ConditionalStateStore implements StateStore {
         }
 
         /**
+         * Whether there is proof that a connection of the state's own data source doesn't reach the state, as with a database for
+         * each tenant. Its transaction can't include the state then. May send a statement, and doesn't throw.
+         *
+         * @param connection the transaction's connection
+         * @return false in case of doubt
+         */
+        default boolean leadsElsewhere(Connection connection) {
+            return false;
+        }
+
+        /**
          * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
          *
          * @param transaction the transaction's connection

@@ -27,5 +27,7 @@ create table if not exists lease_state (
     holder varchar(400) not null,
     epoch bigint not null,
     sequence bigint not null,
-    entries text not null
+    entries text not null,
+    -- Makes the epoch a key, so that a transaction at repeatable read conflicts only with a takeover.
+    unique (name, epoch)
 );

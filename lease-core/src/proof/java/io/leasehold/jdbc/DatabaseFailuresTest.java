@@ -151,7 +151,7 @@ class DatabaseFailuresTest {
     @ParameterizedTest
     @ValueSource(strings = {"42P01", "42703", "42501"})
     void whatEndsTheStartDoesNotSayThatNoRestartIsNeeded(String state) {
-        assertThatThrownBy(() -> Remedies.requireSuitable(new SQLException("refused", state), "the lease", "lease"))
+        assertThatThrownBy(() -> Remedies.forStates("lease_state").requireSuitable(new SQLException("refused", state), "the state"))
                 .isInstanceOf(LeaseConfigurationException.class)
                 .message()
                 .doesNotContain("restart");
@@ -172,6 +172,23 @@ class DatabaseFailuresTest {
                     .hasMessageContaining("lacks a permission on table lease");
             assertThatThrownBy(() -> store.replace(store.read(), claim("a", 1)))
                     .hasMessageContaining("Grant it select, insert and update");
+        }
+    }
+
+    /** The state's store doesn't quote the driver, which may show a value. */
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+    void anUnknownUserAndAnUnknownDatabaseAreNamed(TestDatabase database) {
+        assertThatThrownBy(() -> check(database.url(), "nobody")).hasMessageContaining("refuses the login");
+        assertThatThrownBy(() -> check(database.url() + "_missing", database.user()))
+                .hasMessageContaining("no such database");
+    }
+
+    private void check(String url, String user) {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl(url);
+            pool.setUsername(user);
+            new JdbcStores(pool, TestDatabase.PATIENT).state(name).check();
         }
     }
 

@@ -203,6 +203,20 @@ class SessionExecutorTest {
         sessions.leaseClosed();
     }
 
+    @Test
+    void aTimeoutNamesWhyThePoolsLastAttemptHasFailed() {
+        AtomicBoolean refused = new AtomicBoolean();
+        SessionExecutor sessions = sessions(Duration.ofMillis(50), () -> {
+            if (refused.getAndSet(true)) {
+                awaitOver();
+            }
+            throw new SQLException("No connection is available", new SQLException("The password is wrong", "28P01"));
+        });
+
+        await().untilAsserted(() -> assertThatThrownBy(() -> sessions.call(session -> true))
+                .hasMessageContainingAll("The pool gave no connection", "The password is wrong"));
+    }
+
     private static boolean isWaiting(Thread caller) {
         return caller.getState() == Thread.State.TIMED_WAITING;
     }

@@ -57,6 +57,9 @@ public abstract class Dialect {
         return this;
     }
 
+    /** Adds what the state table of an earlier release lacks. Leasehold also works without it. */
+    public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {}
+
     /** Leaves the connection usable after the migration script has failed. */
     public void cleanUpMigration(Connection connection) throws SQLException {}
 
@@ -114,9 +117,38 @@ public abstract class Dialect {
         return select + " for update";
     }
 
-    /** A query that fails or finds nothing if a successor has updated the row, and makes a later one wait. */
-    public String fence(String select) {
-        return select + " for update";
+    /**
+     * Queries that fail or find nothing if a successor has updated the row, and make a later one wait. They run in turn until
+     * one finds the row.
+     */
+    public List<String> fences(String select) {
+        return List.of(select + " for update");
+    }
+
+    /**
+     * Why a statement on the state's row has lost against another transaction, and the remedy; null if only a deadlock can
+     * cause that.
+     */
+    public @Nullable String explainConflict(String stateTable, boolean isOnlyFence) {
+        return "At repeatable read and serializable, this happens if another commit of the lease has changed the state since the"
+                + " transaction began. Checkpoints and the records of jobs are such commits. Repeat the transaction, run it at"
+                + " read committed, or give its work a lease of its own.";
+    }
+
+    /** Rolls back to a savepoint. */
+    public interface Undo {
+        Outcome run() throws SQLException;
+    }
+
+    /** Tells another connection how a transaction has ended. */
+    public interface Outcome {
+        /** Throws unless the transaction has ended. */
+        boolean isCommit(Connection other) throws SQLException;
+    }
+
+    /** Null if a conflict ends the whole transaction, or if the fence would have the same conflict. */
+    public @Nullable Undo savepoint(Connection transaction) throws SQLException {
+        return null;
     }
 
     /** Makes the database end the transaction if it is idle for so long, so that a frozen leader loses its locks. */
@@ -176,9 +208,9 @@ public abstract class Dialect {
         return String.valueOf(connection.getMetaData().getDatabaseProductName());
     }
 
-    static String version(Connection connection) throws SQLException {
+    static String value(Connection connection, String query) throws SQLException {
         try (Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery("select version()")) {
+                ResultSet result = statement.executeQuery(query)) {
             return result.next() ? String.valueOf(result.getString(1)) : "";
         }
     }

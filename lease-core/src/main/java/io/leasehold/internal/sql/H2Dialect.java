@@ -27,7 +27,7 @@ final class H2Dialect extends Dialect {
     @Nullable
     SqlFailure classify(SQLException failure) {
         return switch (String.valueOf(failure.getSQLState())) {
-            case "42S04" -> SqlFailure.NO_TABLE;
+            case "42S04", "90079" -> SqlFailure.NO_TABLE;
             case "90096" -> SqlFailure.DENIED;
             case "90097" -> SqlFailure.READ_ONLY;
             default -> null;

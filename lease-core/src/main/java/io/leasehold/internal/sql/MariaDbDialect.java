@@ -52,8 +52,8 @@ final class MariaDbDialect extends MysqlDialect {
     }
 
     @Override
-    public String fence(String select) {
-        return onLatestRow + super.fence(select);
+    public List<String> fences(String select) {
+        return super.fences(select).stream().map(onLatestRow::concat).toList();
     }
 
     /** Together they cover all transactions, and take precedence over {@code idle_transaction_timeout}. */

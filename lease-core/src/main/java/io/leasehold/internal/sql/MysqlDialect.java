@@ -41,7 +41,7 @@ class MysqlDialect extends Dialect {
 
     @Override
     public String describeServer(Connection connection) throws SQLException {
-        return version(connection);
+        return value(connection, "select version()");
     }
 
     /** These SQL states say too little without the code. */
@@ -54,6 +54,8 @@ class MysqlDialect extends Dialect {
             case "HY000", "42000" ->
                 switch (code) {
                     case 1290, 1792, 1836 -> SqlFailure.READ_ONLY;
+                    case 1524 -> SqlFailure.LOGIN_REFUSED;
+                    case 1049 -> SqlFailure.NO_DATABASE;
                     case 1044, 1142, 1143, 1227 -> SqlFailure.DENIED;
                     default -> null;
                 };
@@ -102,8 +104,13 @@ class MysqlDialect extends Dialect {
     }
 
     @Override
-    public String fence(String select) {
-        return select + " lock in share mode";
+    public List<String> fences(String select) {
+        return List.of(select + " lock in share mode");
+    }
+
+    @Override
+    public @Nullable String explainConflict(String stateTable, boolean isOnlyFence) {
+        return null;
     }
 
     /** The timeouts that end an idle transaction. They count whole seconds, and apply to the connection. */

@@ -29,6 +29,25 @@ final class PostgresDialect extends Dialect {
     private static final String QUEUE_AS_WRITER =
             " and pg_advisory_xact_lock(hashtextextended(name, tableoid::bigint)) is not null";
 
+    /** Finds a unique index that makes the epoch a key of the state table. Returns its name as a literal. */
+    private static final String EPOCH_KEY = """
+            select quote_literal(format('%I.%I', n.nspname, c.relname))
+            from pg_index i join pg_class c on c.oid = i.indexrelid join pg_namespace n on n.oid = c.relnamespace
+            join pg_attribute a on a.attrelid = i.indrelid and a.attname = 'epoch'
+            where i.indisunique and i.indisvalid and i.indpred is null and i.indexprs is null
+            and i.indnatts = i.indnkeyatts and a.attnum = any (i.indkey) and i.indrelid =\s""";
+
+    /** The result of {@link #EPOCH_KEY}; empty if the table has no such index. */
+    private final String epochKey;
+
+    PostgresDialect() {
+        this("");
+    }
+
+    private PostgresDialect(String epochKey) {
+        this.epochKey = epochKey;
+    }
+
     @Override
     public String scriptName() {
         return "postgresql";
@@ -41,7 +60,7 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public String describeServer(Connection connection) throws SQLException {
-        return version(connection);
+        return value(connection, "select version()");
     }
 
     @Override
@@ -55,6 +74,7 @@ final class PostgresDialect extends Dialect {
         return switch (String.valueOf(failure.getSQLState())) {
             case "40P01" -> SqlFailure.CONFLICT;
             case "25P02" -> SqlFailure.ABORTED;
+            case "28P01" -> SqlFailure.LOGIN_REFUSED;
             case "42P01" -> SqlFailure.NO_TABLE;
             case "42P05", "26000" -> SqlFailure.POOLER;
             default -> null;
@@ -71,6 +91,39 @@ final class PostgresDialect extends Dialect {
                     && !session.value("select pg_backend_pid()").equals(Integer.toString(driver.getBackendPID()))) {
                 LOG.warn("The connections to PostgreSQL pass through a pooler. {}", SqlFailure.POOLER_ADVICE);
             }
+        }
+    }
+
+    @Override
+    public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {
+        return new PostgresDialect(session.value(findEpochKey(stateTable)));
+    }
+
+    private static String findEpochKey(String stateTable) {
+        return EPOCH_KEY + "to_regclass('" + stateTable + "')";
+    }
+
+    private static String createEpochKey(String stateTable) {
+        return "create unique index on " + stateTable + " (name, epoch)";
+    }
+
+    /** Looks first, because the lock holds up the commits of all leases. Looks again, because others may start too. */
+    @Override
+    public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {
+        String isMissing = "not exists (" + findEpochKey(stateTable) + ")";
+        try {
+            execute(
+                    connection,
+                    "do $$ begin if " + isMissing + " then set local lock_timeout = '500ms'; lock table " + stateTable
+                            + " in share row exclusive mode; if " + isMissing + " then " + createEpochKey(stateTable)
+                            + "; end if; end if; end $$");
+        } catch (SQLException e) {
+            LOG.warn(
+                    "Can't add an index to the table {}. Without it, the leader's transactions can fail at repeatable read and"
+                            + " serializable. As the table's owner, run: {}. {}",
+                    stateTable,
+                    createEpochKey(stateTable),
+                    e.getMessage());
         }
     }
 
@@ -143,14 +196,51 @@ final class PostgresDialect extends Dialect {
         return update + IDLE_LIMIT + QUEUE_AS_WRITER;
     }
 
+    /** After {@code for update}, the next update would count as a change of the key. */
     @Override
     public String lock(String select) {
-        return select + IDLE_LIMIT + QUEUE_AS_WRITER + " for update";
+        return select + IDLE_LIMIT + QUEUE_AS_WRITER + " for no key update";
+    }
+
+    /**
+     * At repeatable read, {@code for share} fails after any update of the row, and {@code for key share} only after a change of
+     * a key. With a unique index on the epoch, every takeover is such a change, whichever release performs it. The index may
+     * have been dropped since the term began.
+     */
+    @Override
+    public List<String> fences(String select) {
+        String queued = select + IDLE_LIMIT + QUEUE_AS_READER;
+        String onRow = queued + " for share";
+        return epochKey.isEmpty()
+                ? List.of(onRow)
+                : List.of(queued + " and to_regclass(" + epochKey + ") is not null for key share", onRow);
     }
 
     @Override
-    public String fence(String select) {
-        return select + IDLE_LIMIT + QUEUE_AS_READER + " for share";
+    public @Nullable String explainConflict(String stateTable, boolean isOnlyFence) {
+        if (!isOnlyFence) {
+            return super.explainConflict(stateTable, false);
+        }
+        return epochKey.isEmpty()
+                ? "At repeatable read and serializable, each commit of the lease fails the fence of a concurrent transaction,"
+                        + " because the table lacks an index. Run '" + createEpochKey(stateTable) + "', or set"
+                        + " lease.jdbc.initialize-schema to always. The next term uses the index."
+                : null;
+    }
+
+    /** Not JDBC's savepoints, which a JTA transaction refuses. */
+    @Override
+    public Undo savepoint(Connection transaction) throws SQLException {
+        execute(transaction, "savepoint leasehold");
+        return () -> {
+            execute(transaction, "rollback to savepoint leasehold");
+            long id = Long.parseLong(value(transaction, "select txid_current()"));
+            return other -> switch (value(other, "select txid_status(" + id + ")")) {
+                case "committed" -> true;
+                case "aborted" -> false;
+                default -> throw new SQLTransientException("The transaction " + id + " hasn't ended", OUTCOME_UNKNOWN);
+            };
+        };
     }
 
     @Override

@@ -16,6 +16,8 @@ public enum SqlFailure {
     NO_TABLE,
     OTHER_COLUMNS,
     DENIED,
+    LOGIN_REFUSED,
+    NO_DATABASE,
     READ_ONLY,
     /** A prepared statement is missing or exists twice, because a pooler has switched the server connection. */
     POOLER,
@@ -44,6 +46,8 @@ public enum SqlFailure {
             case "42S02", "3F000" -> NO_TABLE;
             case OTHER_COLUMN, "42S22" -> OTHER_COLUMNS;
             case "42501" -> DENIED;
+            case "28000" -> LOGIN_REFUSED;
+            case "3D000" -> NO_DATABASE;
             default -> OTHER;
         };
     }

@@ -99,7 +99,24 @@ public final class FencedState extends TransactionalState implements SizeLimited
 
     @Override
     public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
-        return joinWith((limit, update) -> session.join(transaction, limit, update), entries, removals);
+        if (!isDeferrable(entries, removals)) {
+            return joinWith((limit, update) -> session.join(transaction, limit, update), entries, removals);
+        }
+        DeferrableWrite write = new DeferrableWrite(session, transaction);
+        try {
+            return joinWith(write::join, entries, removals);
+        } catch (StateStoreException e) {
+            if (!write.isUndone()) {
+                throw e;
+            }
+        }
+        Transactions.Ending fence = joinWith(write::join, Map.of(), Set.of());
+        return committed -> {
+            fence.ended(committed);
+            if (write.isDue()) {
+                commitAfterTransaction(entries, removals);
+            }
+        };
     }
 
     @Override
@@ -250,6 +267,11 @@ public final class FencedState extends TransactionalState implements SizeLimited
     @Override
     public boolean isReachedBy(Connection connection) {
         return session.isReachedBy(connection);
+    }
+
+    @Override
+    public boolean leadsElsewhere(Connection connection) {
+        return session.leadsElsewhere(connection);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.internal.state;
 
+import java.util.concurrent.ConcurrentHashMap;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.Transactions;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.Set;
  */
 public abstract class TransactionalState implements LeaderState, Transactions.TermState {
     private final Transactions transactions;
+    private final Set<String> deferrable = ConcurrentHashMap.newKeySet();
 
     protected TransactionalState(Transactions transactions) {
         this.transactions = transactions;
@@ -63,6 +65,15 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
         StateChange change = new StateChange(Map.of(key, value), Set.of());
         requireUsable("commit");
         return transactions.join(this, change.entries(), change.removals());
+    }
+
+    /** Lets this entry be written after its transaction, if the transaction would otherwise fail with a conflict. */
+    public final void allowDeferring(String key) {
+        deferrable.add(key);
+    }
+
+    final boolean isDeferrable(Map<String, String> entries, Set<String> removals) {
+        return !entries.isEmpty() && removals.isEmpty() && deferrable.containsAll(entries.keySet());
     }
 
     @Override

@@ -23,6 +23,11 @@ public final class TransactionFailure extends StateStoreException {
         return new TransactionFailure(failure, false);
     }
 
+    /** The failed statement was undone, and the transaction goes on. */
+    public static StateStoreException undone(StateStoreException failure) {
+        return new TransactionFailure(failure, false);
+    }
+
     public boolean isConflict() {
         return conflict;
     }

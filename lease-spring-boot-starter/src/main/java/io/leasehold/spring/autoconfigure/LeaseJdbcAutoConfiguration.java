@@ -1,11 +1,11 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.autoconfigure.internal.jdbc.TableNames;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.jdbc.JdbcStoreFactory;
 import io.leasehold.spring.autoconfigure.internal.jdbc.LeaseDataSources;
 import io.leasehold.spring.autoconfigure.internal.jdbc.PoolSizeWarning;
 import io.leasehold.spring.autoconfigure.internal.jdbc.SchemaInitializer;
-import io.leasehold.store.LeaseConfigurationException;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -55,8 +55,7 @@ final class LeaseJdbcAutoConfiguration {
     JdbcStoreFactory leaseJdbcStores(LeaseJdbcProperties properties, ListableBeanFactory beans) {
         return new JdbcStoreFactory(
                 LeaseDataSources.find(properties.dataSource(), beans),
-                properties.table(),
-                properties.stateTable(),
+                new TableNames(properties.table(), properties.stateTable()),
                 properties.notices());
     }
 
@@ -98,15 +97,10 @@ final class LeaseJdbcAutoConfiguration {
         @ConditionalOnMissingBean(name = "leaseSchemaInitializer")
         DataSourceScriptDatabaseInitializer leaseSchemaInitializer(
                 LeaseJdbcProperties properties, ListableBeanFactory beans) {
-            if (!properties.table().equals("lease") || !properties.stateTable().equals("lease_state")) {
-                throw new LeaseConfigurationException(
-                        "lease.jdbc.initialize-schema creates the tables lease and lease_state, and lease.jdbc.table is '"
-                                + properties.table() + "' and lease.jdbc.state-table is '" + properties.stateTable()
-                                + "'.",
-                        "Create the tables yourself, or leave the two properties out.");
-            }
             return new SchemaInitializer(
-                    LeaseDataSources.find(properties.dataSource(), beans), properties.initializeSchema());
+                    LeaseDataSources.find(properties.dataSource(), beans),
+                    properties.initializeSchema(),
+                    new TableNames(properties.table(), properties.stateTable()));
         }
     }
 }

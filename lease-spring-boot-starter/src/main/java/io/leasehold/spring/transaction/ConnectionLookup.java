@@ -37,7 +37,8 @@ final class ConnectionLookup {
     }
 
     /**
-     * Returns the connection, or null if there is none.
+     * Returns the connection, or null if there is none. For the state's own data source, {@link
+     * JdbcEnlistment#leadsElsewhere} has the last word.
      *
      * @param transaction the manager's transaction object
      * @param database the state's own data source
@@ -90,7 +91,7 @@ final class ConnectionLookup {
         return null;
     }
 
-    private static DataSource target(DataSource dataSource) {
+    static DataSource target(DataSource dataSource) {
         DataSource target =
                 dataSource instanceof TransactionAwareDataSourceProxy proxy ? proxy.getTargetDataSource() : null;
         return target == null ? dataSource : target;

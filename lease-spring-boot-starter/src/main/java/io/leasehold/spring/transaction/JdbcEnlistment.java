@@ -24,6 +24,11 @@ final class JdbcEnlistment implements Transactions.Enlistment {
         this.jta = jta;
     }
 
+    /** Asked as late as possible, because the application can select a schema within its transaction. */
+    boolean leadsElsewhere() {
+        return connection.belongsTo(state.database()) && connection.test(state::leadsElsewhere);
+    }
+
     @Override
     public void tag() {
         try (Handle handle = connection.open()) {

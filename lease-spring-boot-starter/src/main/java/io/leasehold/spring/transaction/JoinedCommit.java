@@ -24,6 +24,7 @@ final class JoinedCommit {
 
     private Transactions.@Nullable Enlistment enlistment;
     private boolean lookedUp;
+    private boolean confirmed;
 
     /** Set once the transaction has locked the state. */
     private Transactions.@Nullable Ending locked;
@@ -65,9 +66,9 @@ final class JoinedCommit {
             // This scope has probably joined the enclosing transaction, which is checked by itself.
             return;
         }
-        Transactions.Enlistment found = enlistment();
+        Transactions.Enlistment found = confirmedEnlistment();
         if (found == null) {
-            fencing.warn(Fencing.reason(transaction.transaction(), state.database()));
+            fencing.warn(reason());
             state.checkCommit(changes.entries(), changes.removals());
         } else if (isEnclosed && !changes.isEmpty()) {
             fencing.warn(NotFenced.ENCLOSED);
@@ -132,11 +133,22 @@ final class JoinedCommit {
     }
 
     void requireFence() {
-        if (enlistment() == null) {
-            throw new IllegalStateException("The transaction can't be fenced: "
-                    + Fencing.reason(transaction.transaction(), state.database())
-                            .reason() + ".");
+        if (confirmedEnlistment() == null) {
+            throw new IllegalStateException("The transaction can't be fenced: " + reason().reason() + ".");
         }
+    }
+
+    private NotFenced reason() {
+        return enlistment == null
+                ? Fencing.reason(transaction.transaction(), state.database())
+                : NotFenced.OTHER_DATABASE;
+    }
+
+    /** Also asks where the connection leads. Once the application has been told that it is fenced, that stands. */
+    private Transactions.@Nullable Enlistment confirmedEnlistment() {
+        Transactions.Enlistment found = enlistment();
+        confirmed = confirmed || !(found instanceof JdbcEnlistment jdbc && jdbc.leadsElsewhere());
+        return confirmed ? found : null;
     }
 
     /** Null if the transaction can't include the state. */

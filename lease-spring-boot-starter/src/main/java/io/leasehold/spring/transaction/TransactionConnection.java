@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import org.jspecify.annotations.Nullable;
 import io.leasehold.state.StateStoreException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,6 +22,10 @@ record TransactionConnection(DataSource dataSource) {
         } catch (SQLException e) {
             throw new StateStoreException("Can't get the connection of the JTA transaction", e);
         }
+    }
+
+    boolean belongsTo(@Nullable DataSource source) {
+        return source != null && dataSource.equals(ConnectionLookup.target(source));
     }
 
     boolean test(Predicate<Connection> condition) {

@@ -83,6 +83,24 @@ enum Mutant {
                     "spring/transaction/CurrentTransaction.java",
                     "if (isOrm() && !commits.isEmpty()) {",
                     "if ((isOrm() || isJta()) && !commits.isEmpty()) {")),
+    A_FENCE_CONFLICTS_WITH_ITS_OWN_LEADER(
+            "Progress",
+            1,
+            ServerPlatforms.POSTGRESQL,
+            List.of(LONG_CRON, STREAM, REPEATABLE_READ),
+            core("internal/sql/PostgresDialect", "is not null for key share", "is not null for share")),
+    A_RECORD_FAILS_ITS_JOB(
+            "Progress",
+            1,
+            ServerPlatforms.POSTGRESQL,
+            List.of(LONG_CRON, STREAM, REPEATABLE_READ),
+            starter("job/RecordEntry", "state(term).allowDeferring(key);", "")),
+    A_RUN_WHOSE_RECORD_FOLLOWS_IT_IS_RETRIED(
+            "Safety",
+            1,
+            ServerPlatforms.POSTGRESQL,
+            List.of(LONG_CRON, STREAM, REPEATABLE_READ, RETRYABLE, LOST_ANSWER),
+            core("internal/sql/PostgresDialect", "case \"committed\" -> true;", "case \"committed\" -> false;")),
     A_CHECKPOINT_AFTER_THE_COMMIT_IS_DROPPED(
             "Safety",
             1,

@@ -235,12 +235,19 @@ class LeaseJdbcAutoConfigurationTest {
     }
 
     @Test
-    void theScriptIsRefusedForTablesOfOtherNames() {
-        runner.withPropertyValues("lease.jdbc.table=my_lease")
-                .run(context -> assertThat(context)
-                        .getFailure()
-                        .hasStackTraceContaining("lease.jdbc.initialize-schema")
-                        .hasStackTraceContaining("my_lease"));
+    void theScriptCreatesTablesOfOtherNames() {
+        runner.withPropertyValues("lease.jdbc.table=ops.lease", "lease.jdbc.state-table=my_state")
+                .run(context -> {
+                    await().until(context.getBean(LeaderLease.class)::isHeld);
+                    JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+                    assertThat(jdbc.queryForList("select * from ops.lease, my_state")).hasSize(1);
+                });
+    }
+
+    @Test
+    void theScriptDoesNotRunWithANameThatIsNoPlainOne() {
+        runner.withPropertyValues("lease.jdbc.table=lease; drop table x")
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("two plain names"));
     }
 
     @Test

@@ -105,14 +105,19 @@ final class Outcomes {
         return history.during(SEVERE, from, to);
     }
 
-    /** At repeatable read, a concurrent checkpoint fails a commit on two of the databases. */
+    /** At repeatable read, another commit of the state fails any transaction on H2, and one with a checkpoint on PostgreSQL. */
+    private boolean mayConflict(Work work) {
+        String platform = scenario.platform().name();
+        boolean hasCheckpoint = !work.isJob() || work.catchesUp();
+        return scenario.has(Choice.REPEATABLE_READ)
+                && (platform.equals("H2") || (platform.startsWith("POSTGRESQL") && hasCheckpoint));
+    }
+
     private boolean failsByItself(Attempt attempt) {
-        boolean mayConflict = scenario.has(Choice.REPEATABLE_READ)
-                && scenario.platform().name().matches("H2|POSTGRESQL.*");
         boolean mayBeFenced = attempt.metHandOver
                 && scenario.has(Choice.NESTED)
                 && !attempt.work.lease().equals(Work.MAIN);
-        return attempt.threwAsTold || (attempt.returned && !isComplete(attempt) && (mayConflict || mayBeFenced));
+        return attempt.threwAsTold || (attempt.returned && !isComplete(attempt) && (mayConflict(attempt.work) || mayBeFenced));
     }
 
     private boolean isDisturbed(Attempt attempt) {

@@ -147,7 +147,7 @@ final class JobHistory implements LeaseJobs.History {
             return null;
         }
         JobRecord completed = completed(time, threw);
-        return entry.writeWithTransaction(current, completed) ? completed : null;
+        return entry.writeWithTransaction(current, completed, mode == Mode.RECORDED) ? completed : null;
     }
 
     boolean hasCompleted(Instant time) {

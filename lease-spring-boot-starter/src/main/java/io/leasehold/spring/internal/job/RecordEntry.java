@@ -109,8 +109,15 @@ final class RecordEntry {
         state(term).commitAlone(Map.of(key, record.format()), Set.of());
     }
 
-    /** Returns false if the state knows no transaction of this thread. */
-    boolean writeWithTransaction(Lease term, JobRecord record) {
+    /**
+     * Returns false if the state knows no transaction of this thread.
+     *
+     * @param deferrable whether the record may follow the transaction, instead of failing it with a conflict
+     */
+    boolean writeWithTransaction(Lease term, JobRecord record, boolean deferrable) {
+        if (deferrable) {
+            state(term).allowDeferring(key);
+        }
         return state(term).commitWithTransaction(key, record.format());
     }
 

@@ -4,7 +4,6 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,16 +11,14 @@ import javax.sql.DataSource;
 
 /** Creates stores in tables of the application's database. */
 public final class JdbcStoreFactory extends ServerStoreFactory {
-    private final String table;
-    private final String stateTable;
+    private final TableNames tables;
     private final boolean notices;
     private final DataSource dataSource;
     private final LeakDetectionWarning leakDetection;
     private final Map<JdbcStores.Options, JdbcStores> stores = new ConcurrentHashMap<>();
 
-    public JdbcStoreFactory(DataSource dataSource, String table, String stateTable, boolean notices) {
-        this.table = table;
-        this.stateTable = stateTable;
+    public JdbcStoreFactory(DataSource dataSource, TableNames tables, boolean notices) {
+        this.tables = tables;
         this.notices = notices;
         this.dataSource = dataSource;
         this.leakDetection = new LeakDetectionWarning(dataSource);
@@ -45,18 +42,8 @@ public final class JdbcStoreFactory extends ServerStoreFactory {
     }
 
     private JdbcStores stores(LeaseSettings settings) {
-        return stores.computeIfAbsent(options(settings), options -> new JdbcStores(dataSource, options));
-    }
-
-    private JdbcStores.Options options(LeaseSettings settings) {
-        try {
-            return new JdbcStores.Options(table, stateTable, timeout(settings).plusMillis(1), notices);
-        } catch (IllegalArgumentException e) {
-            throw new LeaseConfigurationException(
-                    "lease.jdbc.table is '" + table + "' and lease.jdbc.state-table is '" + stateTable + "': "
-                            + e.getMessage() + ".",
-                    "Set them to two plain names, such as lease and lease_state.",
-                    e);
-        }
+        return stores.computeIfAbsent(
+                new JdbcStores.Options(tables.leases(), tables.states(), timeout(settings).plusMillis(1), notices),
+                options -> new JdbcStores(dataSource, options));
     }
 }

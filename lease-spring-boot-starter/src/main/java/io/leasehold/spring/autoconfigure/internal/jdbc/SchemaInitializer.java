@@ -1,5 +1,9 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import java.nio.charset.StandardCharsets;
+import org.springframework.core.io.Resource;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.simple.JdbcClient;
 import java.util.List;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -19,8 +23,11 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
     private static final String SCRIPTS = "classpath:io/leasehold/jdbc/schema-@@platform@@.sql";
     private static final int ATTEMPTS = 3;
 
-    public SchemaInitializer(DataSource dataSource, DatabaseInitializationMode mode) {
+    private final TableNames tables;
+
+    public SchemaInitializer(DataSource dataSource, DatabaseInitializationMode mode, TableNames tables) {
         super(dataSource, settings(dataSource, mode));
+        this.tables = tables;
     }
 
     private static DatabaseInitializationSettings settings(DataSource dataSource, DatabaseInitializationMode mode) {
@@ -40,14 +47,30 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
                 return;
             } catch (ScriptException e) {
                 LOG.debug("The tables of the lease could not be created; another instance may be doing it", e);
+                tables.schemas().forEach(this::createSchema);
             }
         }
         migrateAndCreate(scripts);
     }
 
+    /** Only after a failure, because the statement needs a privilege even if the schema exists. */
+    private void createSchema(String schema) {
+        try {
+            JdbcClient.create(getDataSource())
+                    .sql("create schema if not exists " + schema)
+                    .update();
+        } catch (DataAccessException e) {
+            LOG.debug("The schema {} could not be created", schema, e);
+        }
+    }
+
     /** In this order, because H2 drops the table during a migration, and another instance must not create it then. */
     private void migrateAndCreate(Scripts scripts) {
-        LeaseTableMigration.runIfNeeded(getDataSource());
-        super.runScripts(scripts);
+        TableMigrations migrations = new TableMigrations(getDataSource(), tables);
+        migrations.migrateLeases();
+        for (Resource script : scripts) {
+            super.runScripts(new Scripts(List.of(tables.applyTo(script))).encoding(StandardCharsets.UTF_8));
+        }
+        migrations.upgradeStates();
     }
 }

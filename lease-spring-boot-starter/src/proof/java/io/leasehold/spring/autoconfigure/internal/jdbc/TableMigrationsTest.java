@@ -19,7 +19,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.init.ScriptException;
 
-class LeaseTableMigrationTest {
+class TableMigrationsTest {
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID();
     private final DataSource dataSource = new DriverManagerDataSource(url + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=60000");
     private final JdbcTemplate jdbc = new JdbcTemplate(dataSource);
@@ -27,6 +27,10 @@ class LeaseTableMigrationTest {
             .withBean(DataSource.class, () -> dataSource)
             .withConfiguration(StarterAutoConfigurations.all())
             .withPropertyValues("lease.name=orders", "lease.store=jdbc", "lease.ttl=1h");
+
+    private static void migrate(DataSource database) {
+        new TableMigrations(database, new TableNames("lease", "lease_state")).migrateLeases();
+    }
 
     @BeforeEach
     void loadFormat1() throws IOException {
@@ -46,6 +50,16 @@ class LeaseTableMigrationTest {
     }
 
     @Test
+    void initializeSchemaMigratesATableOfAnotherName() {
+        jdbc.execute("alter table lease rename to leaders");
+
+        runner.withPropertyValues("lease.jdbc.initialize-schema=always", "lease.jdbc.table=leaders")
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(jdbc.queryForMap("select * from leaders")).containsKeys("STATE", "PROCESS", "TERMS");
+    }
+
+    @Test
     void otherwiseTheStartupErrorNamesTheScript() {
         runner.run(context -> assertThat(context)
                 .getFailure()
@@ -56,17 +70,17 @@ class LeaseTableMigrationTest {
     void anInterruptedMigrationIsCompleted() {
         jdbc.execute("alter table lease add column state varchar(40) default '' not null");
 
-        LeaseTableMigration.runIfNeeded(dataSource);
+        migrate(dataSource);
 
         assertThat(jdbc.queryForMap("select * from lease")).containsKeys("STATE", "PROCESS", "TERMS");
     }
 
     @Test
     void theScriptDoesNotRunOnAMigratedTable() {
-        LeaseTableMigration.runIfNeeded(dataSource);
+        migrate(dataSource);
         jdbc.execute("set query_statistics true");
 
-        LeaseTableMigration.runIfNeeded(dataSource);
+        migrate(dataSource);
 
         assertThat(jdbc.queryForList("select sql_statement from information_schema.query_statistics", String.class))
                 .filteredOn(sql -> String.valueOf(sql).contains("lease"))
@@ -77,7 +91,7 @@ class LeaseTableMigrationTest {
     void anUnrelatedTableWithTheSameNameIsNotAltered() {
         jdbc.execute("drop table lease; create table lease as select 'Main Street' as name");
 
-        LeaseTableMigration.runIfNeeded(dataSource);
+        migrate(dataSource);
 
         assertThat(jdbc.queryForMap("select * from lease")).containsOnlyKeys("NAME");
     }
@@ -86,7 +100,7 @@ class LeaseTableMigrationTest {
     void aFailedMigrationLeavesExclusiveMode() {
         jdbc.execute("alter table lease rename to original; create view lease as select * from original");
         try (SingleConnectionDataSource pooled = new SingleConnectionDataSource(url, true)) {
-            assertThatThrownBy(() -> LeaseTableMigration.runIfNeeded(pooled))
+            assertThatThrownBy(() -> migrate(pooled))
                     .isInstanceOf(ScriptException.class)
                     .hasMessageContaining("alter table");
 

@@ -18,30 +18,46 @@ import org.springframework.jdbc.datasource.init.DatabasePopulatorUtils;
 import org.springframework.jdbc.datasource.init.ScriptException;
 import org.springframework.jdbc.datasource.init.ScriptUtils;
 
-/** Adds the columns that the table {@code lease} of release 29346d7 lacks. */
-final class LeaseTableMigration {
-    private static final Logger LOG = LoggerFactory.getLogger(LeaseTableMigration.class);
+/** Adds what the tables of earlier releases lack. Leaves the application's own tables alone, whatever their names are. */
+final class TableMigrations {
+    private static final Logger LOG = LoggerFactory.getLogger(TableMigrations.class);
     private static final String SCRIPT = "io/leasehold/jdbc/migrate-1-to-2-@@platform@@.sql";
     private static final Set<String> FORMAT_1 =
             Set.of("name", "epoch", "sequence", "holder", "claim", "ttl", "expires_at", "released");
     private static final Set<String> ADDED = Set.of("state", "process", "terms");
 
-    private LeaseTableMigration() {}
+    private static final Set<String> STATES = Set.of("name", "lease_id", "holder", "epoch", "sequence", "entries");
 
-    /** Reads the columns first, because an alter statement locks the table even if it changes nothing. */
-    static void runIfNeeded(DataSource dataSource) {
-        Set<String> columns = columns(dataSource);
+    private final DataSource dataSource;
+    private final TableNames tables;
+
+    TableMigrations(DataSource dataSource, TableNames tables) {
+        this.dataSource = dataSource;
+        this.tables = tables;
+    }
+
+    /** Adds the columns that release 29346d7 lacks. Reads them first, because an alter statement always locks the table. */
+    void migrateLeases() {
+        Set<String> columns = columns(tables.leases());
         if (columns.containsAll(FORMAT_1) && !columns.containsAll(ADDED)) {
             String script = SqlScripts.resolve(dataSource, SCRIPT);
-            LOG.info("Migrating the table lease with {}", script);
+            LOG.info("Migrating the table {} with {}", tables.leases(), script);
             DatabasePopulatorUtils.execute(connection -> run(connection, script), dataSource);
         }
     }
 
-    private static void run(Connection connection, String script) {
+    void upgradeStates() {
+        if (columns(tables.states()).containsAll(STATES)) {
+            DatabasePopulatorUtils.execute(
+                    connection -> Dialects.ofServer(connection).upgradeStateTable(connection, tables.states()),
+                    dataSource);
+        }
+    }
+
+    private void run(Connection connection, String script) {
         try {
             ScriptUtils.executeSqlScript(
-                    connection, new ClassPathResource(script, LeaseTableMigration.class.getClassLoader()));
+                    connection, tables.applyTo(new ClassPathResource(script, TableMigrations.class.getClassLoader())));
         } catch (ScriptException e) {
             try {
                 Dialects.ofDriver(connection).cleanUpMigration(connection);
@@ -52,14 +68,14 @@ final class LeaseTableMigration {
         }
     }
 
-    private static Set<String> columns(DataSource dataSource) {
+    private Set<String> columns(String table) {
         try {
-            ResultSetExtractor<Set<String>> names = LeaseTableMigration::names;
+            ResultSetExtractor<Set<String>> names = TableMigrations::names;
             return JdbcClient.create(dataSource)
-                    .sql("select * from lease where 1 = 0")
+                    .sql("select * from " + table + " where 1 = 0")
                     .query(names);
         } catch (RuntimeException e) {
-            LOG.debug("The table lease is missing or unreadable, and is not migrated", e);
+            LOG.debug("The table {} is missing or unreadable, and is not migrated", table, e);
             return Set.of();
         }
     }

@@ -1,0 +1,91 @@
+package io.leasehold.internal.state;
+
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.time.Duration;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+import io.leasehold.internal.sql.StateQueries;
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.Dialects;
+import io.leasehold.internal.transaction.TransactionFailure;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.state.StateSession;
+
+/**
+ * A write of the state in a transaction that may commit without it. If the write loses against another commit, as it does at
+ * repeatable read, it is undone. The transaction is then only fenced, and the write follows its commit. Used by the
+ * transaction's thread.
+ */
+final class DeferrableWrite {
+    private final StateSession session;
+    private final Connection transaction;
+    /** Null unless the write was undone. */
+    private Dialect.@Nullable Outcome outcome;
+
+    private boolean committed;
+
+    DeferrableWrite(StateSession session, Connection transaction) {
+        this.session = session;
+        this.transaction = transaction;
+    }
+
+    /** Like {@link StateSession#join}. If it throws and {@link #isUndone}, call it again without a change. */
+    StateSession.Joined join(Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {
+        return outcome == null ? write(limit, change) : fence(limit, outcome);
+    }
+
+    boolean isUndone() {
+        return outcome != null;
+    }
+
+    /** Whether the transaction has committed without the write. */
+    boolean isDue() {
+        return committed;
+    }
+
+    private StateSession.Joined write(Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {
+        Dialect.Undo undo = savepoint();
+        try {
+            return session.join(transaction, limit, change);
+        } catch (TransactionFailure failure) {
+            if (undo == null || !failure.isConflict()) {
+                throw failure;
+            }
+            try {
+                outcome = undo.run();
+            } catch (SQLException e) {
+                failure.addSuppressed(e);
+                throw failure;
+            }
+            throw TransactionFailure.undone(failure);
+        }
+    }
+
+    private Dialect.@Nullable Undo savepoint() {
+        try {
+            return session instanceof StateQueries ? Dialects.ofDriver(transaction).savepoint(transaction) : null;
+        } catch (SQLException e) {
+            // The write fails for the same reason, and reports it.
+            return null;
+        }
+    }
+
+    /** Without the write, the state can't show whether a transaction has committed whose answer was lost. */
+    private StateSession.Joined fence(Duration limit, Dialect.Outcome ofTransaction) {
+        StateSession.Joined fence = session.join(transaction, limit, null);
+        return known -> {
+            committed = fence.ended(known) || ((StateQueries) session).whenUnlocked(own -> ask(ofTransaction, own));
+            return committed;
+        };
+    }
+
+    private static boolean ask(Dialect.Outcome ofTransaction, Connection own) {
+        try {
+            return ofTransaction.isCommit(own);
+        } catch (SQLException e) {
+            throw new StateStoreException("Can't tell whether a transaction has committed", e);
+        }
+    }
+}
