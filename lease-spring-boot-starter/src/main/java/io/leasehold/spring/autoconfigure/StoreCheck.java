@@ -1,9 +1,12 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.internal.FencingFindings;
+import io.leasehold.spring.internal.FencingFindings.Result;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.io.PrintStream;
+import java.util.Locale;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -24,7 +27,7 @@ final class StoreCheck implements SmartInitializingSingleton {
     private final IntConsumer exit;
     private int status;
 
-    /** A check that ends with the exit code 0, or 1 if a lease can't be held. */
+    /** A check that ends with the exit code 0, or 1 if a lease can't be held or every transaction would fail. */
     StoreCheck(ApplicationContext context, PrintStream out, IntConsumer exit) {
         this.context = context;
         this.out = out;
@@ -52,6 +55,9 @@ final class StoreCheck implements SmartInitializingSingleton {
             beans(PartitionsLifecycle.class)
                     .map(lifecycle -> lifecycle.partitions)
                     .forEach(partitions -> check("instances of " + partitions.name(), partitions::check));
+            beans(FencingFindings.class)
+                    .flatMap(findings -> findings.find().stream())
+                    .forEach(finding -> print(finding.result(), finding.text()));
         }
         exit.accept(status);
     }
@@ -64,10 +70,16 @@ final class StoreCheck implements SmartInitializingSingleton {
     private void check(String what, Check check) {
         try {
             check.run();
-            out.println("pass  " + what);
+            print(Result.PASS, what);
         } catch (Exception e) {
-            status = 1;
-            out.println("fail  " + what + ": " + e.getMessage());
+            print(Result.FAIL, what + ": " + e.getMessage());
         }
+    }
+
+    private void print(Result result, String text) {
+        if (result == Result.FAIL) {
+            status = 1;
+        }
+        out.println(result.name().toLowerCase(Locale.ROOT) + "  " + text);
     }
 }

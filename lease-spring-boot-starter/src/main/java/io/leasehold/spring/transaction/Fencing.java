@@ -6,11 +6,9 @@ import java.sql.Connection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,10 +26,9 @@ final class Fencing implements FencingStatus {
     private final Supplier<ConnectionLookup> lookup;
 
     private final boolean tagging;
-    private final Set<NotFenced> reasons = new ConcurrentSkipListSet<>();
+    private final Verdict verdict = new Verdict();
     private final Set<NotFenced> warned = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean warnedOfTag = new AtomicBoolean();
-    private volatile boolean anyFenced;
 
     /** @param tagging whether transactions are tagged, so that a successor can abort them */
     Fencing(ObjectProvider<DataSource> dataSources, boolean tagging) {
@@ -48,7 +45,11 @@ final class Fencing implements FencingStatus {
         Object session = transaction == null ? null : MongoSessions.sessionOf(transaction);
         if (session != null) {
             Transactions.Enlistment enlistment = state.enlist(session);
-            record(enlistment == null ? NotFenced.OTHER_CLIENT : null);
+            if (MongoSessions.isStandalone(session)) {
+                warn(NotFenced.STANDALONE);
+            } else {
+                record(enlistment == null ? NotFenced.OTHER_CLIENT : null);
+            }
             return enlistment;
         }
         TransactionConnection found = connection(transaction, state.database(), state::isReachedBy);
@@ -101,11 +102,7 @@ final class Fencing implements FencingStatus {
 
     /** Updates the status; null stands for a fenced transaction. */
     void record(@Nullable NotFenced reason) {
-        if (reason == null) {
-            anyFenced = true;
-        } else {
-            reasons.add(reason);
-        }
+        verdict.record(reason);
     }
 
     /** Logs each reason once. */
@@ -122,11 +119,6 @@ final class Fencing implements FencingStatus {
 
     @Override
     public Optional<String> describe() {
-        if (reasons.isEmpty()) {
-            return anyFenced ? Optional.of("fenced") : Optional.empty();
-        }
-        return Optional.of(reasons.stream()
-                .map(NotFenced::reason)
-                .collect(Collectors.joining("; ", anyFenced ? "partly fenced. For some, " : "not fenced: ", "")));
+        return verdict.describe();
     }
 }

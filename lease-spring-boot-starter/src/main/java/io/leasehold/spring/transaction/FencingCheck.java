@@ -1,107 +1,144 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.spring.internal.FencingFindings;
+import io.leasehold.spring.internal.TestSlice;
+import io.leasehold.spring.transaction.Singletons.Named;
 import io.leasehold.state.StateStore;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.PropertyAccessorFactory;
-import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.jta.JtaTransactionManager;
-import org.springframework.transaction.support.AbstractPlatformTransactionManager;
-import org.springframework.transaction.support.TransactionCallback;
-import org.springframework.transaction.support.TransactionTemplate;
+import org.slf4j.event.Level;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.transaction.TransactionManager;
 
-/** Logs at startup whether the transactions of the application's transaction managers will be fenced. */
-final class FencingCheck {
+/** Checks whether the application's transactions will be fenced. Creates no lazy manager or template. */
+final class FencingCheck implements FencingFindings {
     private static final Logger LOG = LoggerFactory.getLogger(FencingCheck.class);
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** A finding, and its level in the startup log. */
+    private record Line(Finding finding, Level level) {}
 
     private final Fencing fencing;
-    private final List<StateStore> stores;
+    private final ConfigurableListableBeanFactory beans;
 
-    FencingCheck(Fencing fencing, Stream<StateStore> stores) {
-        Set<Object> databases = new HashSet<>();
+    /** Null until the first check, and without Spring Data MongoDB. */
+    private volatile @Nullable UnjoinedTemplates templates;
+
+    FencingCheck(Fencing fencing, ConfigurableListableBeanFactory beans) {
         this.fencing = fencing;
-        this.stores = stores.filter(store ->
+        this.beans = beans;
+    }
+
+    @Override
+    public List<Finding> find() {
+        return check().stream().map(Line::finding).toList();
+    }
+
+    /** To be called once all singletons exist. */
+    void log() {
+        check().forEach(line -> LOG.atLevel(line.level()).log(line.finding().text()));
+    }
+
+    /** Checks a lazy template, or the templates that have waited for a lazy manager. */
+    void created(String name, Object bean) {
+        UnjoinedTemplates watched = templates;
+        if (watched == null || !beans.containsBeanDefinition(name) || !watched.add(name, bean)) {
+            return;
+        }
+        Runnable warn = () -> findUnjoined(watched).forEach(finding -> LOG.warn(finding.text()));
+        try {
+            // On this thread, the trial transaction could count as work of the leader.
+            BoundedCall.run(Executors.callable(warn, true), ManagerCheck.TIMEOUT, call -> {});
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.debug("Can't tell yet whether the templates join transactions", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private List<Line> check() {
+        Singletons<TransactionManager> managers = Singletons.of(TransactionManager.class, beans);
+        List<StateStore> stores = managers.isEmpty() ? List.of() : storeOfEachDatabase();
+        Optional<Finding> annotation = checkAnnotations(!managers.isEmpty());
+        List<Finding> unjoined = checkTemplates(managers, stores);
+
+        List<Line> lines = new ArrayList<>();
+        for (Named<TransactionManager> manager : managers.existing()) {
+            ManagerCheck check = new ManagerCheck(fencing, stores);
+            annotation.ifPresent(finding -> check.record(NotFenced.NOT_INTERCEPTED));
+            if (!unjoined.isEmpty() && MongoSessions.isManager(manager.bean())) {
+                check.record(NotFenced.UNJOINED_TEMPLATE);
+            }
+            Finding finding = check.run(manager.name(), manager.bean());
+            lines.add(new Line(finding, finding.result() == Result.FAIL ? Level.WARN : Level.INFO));
+        }
+        for (String name : managers.lazy()) {
+            lines.add(new Line(new ManagerCheck(fencing, stores).run(name, null), Level.INFO));
+        }
+        Stream.concat(annotation.stream(), unjoined.stream())
+                .forEach(finding -> lines.add(new Line(finding, Level.WARN)));
+        return lines;
+    }
+
+    private List<StateStore> storeOfEachDatabase() {
+        Set<Object> databases = new HashSet<>();
+        return beans.getBeanProvider(StateStore.class).stream()
+                .filter(store ->
                         databases.add(Objects.requireNonNullElse(store.transactionalDataSource(), store.getClass())))
                 .toList();
     }
 
-    /** @param managers those that exist; empty if all are lazy */
-    void run(List<Object> managers) {
-        if (stores.stream().noneMatch(StateStore::isTransactional)
-                && managers.stream().noneMatch(MongoSessions::isManager)) {
-            fencing.record(NotFenced.NO_DATABASE);
+    /** Finds a {@code @Transactional} method that gets no transaction. A test slice may leave the manager out on purpose. */
+    private Optional<Finding> checkAnnotations(boolean hasManager) {
+        TransactionalMethods methods = new TransactionalMethods(beans);
+        if ((hasManager && methods.areIntercepted())
+                || beans.getBeanNamesForType(TestSlice.class, false, false).length > 0) {
+            return Optional.empty();
         }
-        for (Object manager : managers) {
-            stores.forEach(store -> check(manager, store));
-        }
-        String obstacle = managers.isEmpty() ? "the transaction manager is lazy" : "the database doesn't answer";
-        LOG.info(
-                "Transactions of the leader: {}",
-                fencing.describe().orElse("not known yet whether they are fenced, because " + obstacle));
+        NotFenced reason = hasManager ? NotFenced.NOT_INTERCEPTED : NotFenced.NO_MANAGER;
+        boolean fails = !hasManager && methods.needManagerBean();
+        String effect = fails ? "fails" : methods.areIntercepted() ? "isn't fenced" : "has no effect";
+        return methods.example().map(method -> {
+            fencing.record(reason);
+            return new Finding(
+                    fails ? Result.FAIL : Result.WARN,
+                    "@Transactional " + effect + " on " + method
+                            + (fails ? "" : ", so its work can be done twice after a failover") + ": " + reason.reason());
+        });
     }
 
-    private void check(Object manager, StateStore store) {
-        if (MongoSessions.isManager(manager)) {
-            fencing.record(
-                    MongoSessions.reaches(manager, store)
-                            ? synchronization((AbstractPlatformTransactionManager) manager)
-                            : NotFenced.OTHER_CLIENT);
-            return;
+    private List<Finding> checkTemplates(Singletons<TransactionManager> managers, List<StateStore> stores) {
+        if (!MongoSessions.IS_AVAILABLE || managers.isEmpty()) {
+            return List.of();
         }
-        DataSource database = store.transactionalDataSource();
-        // The managers for JDBC, JPA and Hibernate have this property, but no common type.
-        BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
-        Object used = properties.isReadableProperty("dataSource") ? properties.getPropertyValue("dataSource") : null;
-        if (database == null) {
-            fencing.record(NotFenced.NO_DATABASE);
-        } else if (!(manager instanceof AbstractPlatformTransactionManager platform)
-                || (used == null && !(manager instanceof JtaTransactionManager))) {
-            fencing.record(NotFenced.NO_CONNECTION);
-        } else if (synchronization(platform) != null) {
-            fencing.record(NotFenced.NOT_SYNCHRONIZED);
-        } else if (database.equals(used)) {
-            fencing.record(null);
-        } else {
-            probe(platform, store);
-        }
+        UnjoinedTemplates watched = new UnjoinedTemplates(beans, managers, stores);
+        templates = watched;
+        return findUnjoined(watched);
     }
 
-    private static @Nullable NotFenced synchronization(AbstractPlatformTransactionManager manager) {
-        return manager.getTransactionSynchronization() == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER
-                ? NotFenced.NOT_SYNCHRONIZED
-                : null;
-    }
-
-    /** Runs an empty transaction. If the database doesn't answer, the application starts all the same. */
-    private void probe(PlatformTransactionManager manager, StateStore store) {
-        TransactionCallback<Boolean> lookUp = status -> {
-            status.setRollbackOnly();
-            CurrentTransaction current = TransactionStack.current();
-            return fencing.connection(
-                            current == null ? null : current.transaction(),
-                            store.transactionalDataSource(),
-                            store::isReachedBy)
-                    != null;
-        };
-        try {
-            BoundedCall.run(() -> new TransactionTemplate(manager).execute(lookUp), TIMEOUT, call -> {});
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("Can't tell yet whether transactions are fenced", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    private List<Finding> findUnjoined(UnjoinedTemplates watched) {
+        List<String> names = watched.findNew();
+        if (!names.isEmpty()) {
+            fencing.record(NotFenced.UNJOINED_TEMPLATE);
         }
+        return names.stream()
+                .map(name -> new Finding(
+                        Result.WARN,
+                        "The bean '" + name + "' doesn't join the transactions of a MongoTransactionManager. If the leader writes"
+                                + " with it, that work can be done twice after a failover. Create it on the manager's"
+                                + " MongoDatabaseFactory, with new MongoTemplate(factory), and keep the default session"
+                                + " synchronization"))
+                .toList();
     }
 }

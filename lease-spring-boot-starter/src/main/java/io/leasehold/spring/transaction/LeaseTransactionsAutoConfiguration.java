@@ -41,6 +41,12 @@ final class LeaseTransactionsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
+    FencingCheck leaseFencingCheck(Fencing fencing, ConfigurableListableBeanFactory beans) {
+        return new FencingCheck(fencing, beans);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
     static TransactionListener leaseTransactionListener(WorkNotifier work, ConfigurableListableBeanFactory beans) {
         return new TransactionListener(work, beans);
     }

@@ -21,7 +21,17 @@ enum NotFenced {
             "it runs within a transaction of another manager, which may have rows of the same work, so its checkpoint is written"
                     + " with or after that one. Mark the outer transaction as readOnly, or end it first"),
     UNKNOWN_MANAGER(
-            "no transaction manager of the application context began the transaction. Declare the manager as a bean");
+            "no transaction manager of the application context began the transaction. Declare the manager as a bean"),
+    NO_MANAGER(
+            "there is no transaction manager bean. Declare a transaction manager for the state's database. For MongoDB, that is a"
+                    + " MongoTransactionManager, which Spring Boot doesn't define"),
+    NOT_INTERCEPTED("transaction management is not enabled for @Transactional. Add @EnableTransactionManagement"),
+    ROUTED("the DataSource may route to another database. Only transactions that reach the state's table are fenced"),
+    UNJOINED_TEMPLATE(
+            "a MongoTemplate writes outside the transaction. Create each template on the manager's MongoDatabaseFactory"),
+    STANDALONE(
+            "MongoDB is a standalone server, so every transaction fails. Transactions need a replica set, which may have a single"
+                    + " member. Start mongod with --replSet, and run rs.initiate()");
 
     private final String reason;
 

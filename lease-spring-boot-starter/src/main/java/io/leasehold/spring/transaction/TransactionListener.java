@@ -5,14 +5,12 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.spring.internal.WorkNotifier;
-import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -36,6 +34,9 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<Fencing> fencing;
 
+    /** Null until all singletons exist. */
+    private volatile @Nullable FencingCheck check;
+
     TransactionListener(WorkNotifier work, ConfigurableListableBeanFactory beans) {
         this.work = work;
         this.beans = beans;
@@ -46,6 +47,15 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     /** Spring Boot adds listeners to the managers that it makes; the application may have others, and lazy ones. */
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
+        listenTo(bean);
+        FencingCheck started = check;
+        if (started != null) {
+            started.created(name, bean);
+        }
+        return bean;
+    }
+
+    private void listenTo(Object bean) {
         if (bean instanceof ConfigurableTransactionManager manager) {
             Collection<TransactionExecutionListener> before = manager.getTransactionExecutionListeners();
             if (!before.contains(this)) {
@@ -54,30 +64,16 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
                 manager.setTransactionExecutionListeners(all);
             }
         }
-        return bean;
     }
 
     /** Some managers were made before this object, or belong to a parent context. */
     @Override
     public void afterSingletonsInstantiated() {
-        List<Object> managers = new ArrayList<>();
-        boolean anyLazy = false;
-        BeanFactory factory = beans;
-        while (factory instanceof ConfigurableListableBeanFactory each) {
-            for (String name : each.getBeanNamesForType(TransactionManager.class, false, false)) {
-                Object manager = each.getSingleton(name);
-                if (manager != null) {
-                    managers.add(postProcessAfterInitialization(manager, name));
-                } else {
-                    anyLazy = true;
-                }
-            }
-            factory = each.getParentBeanFactory();
-        }
+        Singletons.of(TransactionManager.class, beans).existing().forEach(manager -> listenTo(manager.bean()));
         work.onWork(this::fence);
-        if (anyLazy || !managers.isEmpty()) {
-            new FencingCheck(fencing.get(), beans.getBeanProvider(StateStore.class).stream()).run(managers);
-        }
+        FencingCheck started = beans.getBean(FencingCheck.class);
+        started.log();
+        check = started;
     }
 
     /** Spring cleans nothing up after an exception here, so there must be none. */
