@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import io.leasehold.internal.FailureStreak;
 import io.leasehold.partition.PartitionProblem.Kind;
 import java.util.EnumMap;
 import java.util.List;
@@ -17,6 +18,7 @@ final class PartitionLog {
     private final Setup setup;
     private final Logger ownership;
     private final Map<Kind, Set<Integer>> problems = new EnumMap<>(Kind.class);
+    private final FailureStreak stateFailures = new FailureStreak();
     private Overview overview;
     private List<Integer> seen = List.of();
     private List<Integer> logged = List.of();
@@ -96,8 +98,11 @@ final class PartitionLog {
                         member);
             }
         }
-        if (now.stateFailure() != null && overview.stateFailure() == null) {
-            LOG.error("{}: some partitions can't be taken over. {}", setup.name(), now.stateFailure());
+        String stateFailure = now.stateFailure();
+        if (stateFailure == null) {
+            stateFailures.end();
+        } else if (stateFailures.isNews(stateFailure)) {
+            LOG.error("{}: some partitions can't be taken over. {}", setup.name(), stateFailure);
         }
         overview = now;
     }

@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import io.leasehold.internal.FailureStreak;
 import io.leasehold.internal.Workers;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +27,7 @@ final class Poller {
     private final Rebalancer rebalancer;
     private final Runnable closeStores;
     private final PartitionLog log;
+    private final FailureStreak causes = new FailureStreak();
     private volatile @Nullable String failure;
     private volatile boolean stopped;
     private int failures;
@@ -85,7 +87,7 @@ final class Poller {
     }
 
     private void succeeded() {
-        if (failure != null) {
+        if (causes.end()) {
             LOG.info("{}: the partitions are shared with the other instances again", setup.name());
         }
         failures = 0;
@@ -101,7 +103,7 @@ final class Poller {
             return;
         }
         String description = cause instanceof RuntimeException ? String.valueOf(cause.getMessage()) : cause.toString();
-        if (failure == null) {
+        if (causes.isNews(description)) {
             LOG.warn(
                     "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
                     setup.name(),

@@ -1,5 +1,6 @@
 package io.leasehold.versioned;
 
+import io.leasehold.internal.NetworkErrors;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
 import java.util.concurrent.Callable;
@@ -22,7 +23,7 @@ final class Calls {
                 Thread.currentThread().interrupt();
             }
             String reason = e.getMessage() == null ? e.toString() : e.getMessage();
-            throw new LeaseStoreException("Can't " + action + " " + location + ": " + reason, e);
+            throw new LeaseStoreException("Can't " + action + " " + location + ": " + NetworkErrors.addTo(reason, e), e);
         }
     }
 

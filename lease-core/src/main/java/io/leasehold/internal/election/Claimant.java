@@ -5,6 +5,7 @@ import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.FailureStreak;
 import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
@@ -43,6 +44,7 @@ final class Claimant {
     private final CrashMonitor crashes;
     private final Telemetry telemetry;
     private final String name;
+    private final FailureStreak openFailures = new FailureStreak();
 
     /** How long a claim is valid. It isn't renewed before its state is open. */
     private final long validNs;
@@ -140,6 +142,13 @@ final class Claimant {
         } finally {
             scope.close();
         }
+        if (outcome == WriteOutcome.UNVERIFIED) {
+            LOG.warn(
+                    "Lease {}: the claim of epoch {} could not be confirmed by a read of {}; retrying",
+                    name,
+                    record.epoch(),
+                    candidate.store().location());
+        }
         if (outcome != WriteOutcome.CONFIRMED) {
             LOG.debug("Lease {}: claim of epoch {} given up, {}", name, record.epoch(), outcome);
             observation.end(Outcome.LOST, null);
@@ -202,10 +211,15 @@ final class Claimant {
 
     private Next retryLater(Claim claim, RuntimeException cause) {
         if (stores.openFailure() == null) {
+            openFailures.end();
+        }
+        String description = Failures.describe(cause);
+        if (openFailures.isNews(description)) {
             LOG.warn(
-                    "Lease {}: epoch {} can't lead yet, because the state can't be opened; retrying",
+                    "Lease {}: epoch {} can't lead yet, because the state can't be opened; retrying. {}",
                     name,
                     claim.epoch(),
+                    description,
                     cause);
         }
         stores.setOpenFailure(cause);
@@ -221,11 +235,16 @@ final class Claimant {
     }
 
     private Next dropExpired(Claim claim) {
-        LOG.warn("Lease {}: took too long to begin epoch {}; trying again after a ttl", name, claim.epoch());
-        if (stores.openFailure() != null) {
+        RuntimeException cause = stores.openFailure();
+        LOG.warn(
+                "Lease {}: took too long to begin epoch {}; trying again after a ttl. {}",
+                name,
+                claim.epoch(),
+                cause == null ? "A store was slow, or this process was paused" : Failures.describe(cause));
+        if (cause != null) {
             telemetry.counters().surrendered(SurrenderReason.STATE_UNAVAILABLE);
         }
-        return drop(claim, Outcome.EXPIRED, stores.openFailure());
+        return drop(claim, Outcome.EXPIRED, cause);
     }
 
     private Next drop(Claim claim, Outcome outcome, @Nullable Throwable cause) {

@@ -6,6 +6,7 @@ import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.FailureStreak;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashDetectors;
 import io.leasehold.internal.crash.CrashMonitor;
@@ -56,6 +57,7 @@ public final class Election {
     private final StoreValidator stores;
     private final Standby standby;
     private final Claimant claimant;
+    private final FailureStreak failures = new FailureStreak();
 
     private volatile Runnable requestStep = () -> {};
     /** A claim whose state isn't open yet. */
@@ -65,7 +67,6 @@ public final class Election {
     private volatile @Nullable LeaseRecord lastSeen;
     private volatile boolean closing;
     private volatile boolean closed;
-    private boolean warned;
 
     /** @param workers runs tasks that may block, such as listeners and commits */
     public Election(
@@ -256,24 +257,23 @@ public final class Election {
     }
 
     private void storeSucceeded() {
-        if (warned && leadership == null) {
+        if (failures.end() && leadership == null) {
             LOG.info("Lease {}: the lease can be read again", candidate.leaseName());
         }
-        warned = false;
         telemetry.counters().resetUnverifiedStreak();
         candidate.memory().storeSucceeded();
     }
 
     private long storeFailed(Exception failure) {
         long delayNs = candidate.backOffNs(failure);
-        if (!warned) {
+        String description = Failures.describe(failure);
+        if (failures.isNews(description)) {
             LOG.warn(
                     "Lease {}: can't read or claim the lease; staying on standby and retrying. {}",
                     candidate.leaseName(),
-                    Failures.describe(failure));
+                    description);
             LOG.debug("Lease {}: the cause", candidate.leaseName(), failure);
         }
-        warned = true;
         return delayNs;
     }
 

@@ -5,6 +5,7 @@ import io.leasehold.LeaseObserver.Observed;
 import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
+import io.leasehold.internal.FailureStreak;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Observers;
@@ -23,10 +24,10 @@ final class RenewalRecorder {
 
     private final Term term;
     private final Telemetry telemetry;
+    private final FailureStreak failures = new FailureStreak();
     private Observed observation = Observers.UNOBSERVED;
     private Outcome outcome = Outcome.FAILED;
     private @Nullable Exception failure;
-    private boolean warned;
 
     /** Whether a renewal is in progress and not yet counted. Guarded by this. */
     private boolean uncounted;
@@ -58,10 +59,9 @@ final class RenewalRecorder {
         note(Outcome.CONFIRMED, null);
         count(RenewOutcome.CONFIRMED);
         telemetry.counters().resetUnverifiedStreak();
-        if (warned && !term.isSurrendering()) {
+        if (failures.end() && !term.isSurrendering()) {
             LOG.info("Lease {}: epoch {} is renewed again", term.leaseName(), term.epoch());
         }
-        warned = false;
     }
 
     void unverified(Exception cause) {
@@ -103,13 +103,13 @@ final class RenewalRecorder {
         }
     }
 
-    /** One warning for a streak of failures; the rest at debug. */
+    /** One warning for each cause in a streak of failures; the rest at debug. */
     private void warn(String what, Exception cause) {
-        if (warned) {
+        String description = Failures.describe(cause);
+        if (!failures.isNews(description)) {
             LOG.debug("Lease {}: epoch {}: {}", term.leaseName(), term.epoch(), what, cause);
             return;
         }
-        warned = true;
         LOG.warn(
                 "Lease {}: epoch {}: {}. "
                         + (term.isSurrendering()
@@ -119,7 +119,7 @@ final class RenewalRecorder {
                 term.epoch(),
                 what,
                 LeaseClock.seconds(term.remaining().toNanos()),
-                Failures.describe(cause));
+                description);
         LOG.debug("Lease {}: the cause", term.leaseName(), cause);
     }
 }

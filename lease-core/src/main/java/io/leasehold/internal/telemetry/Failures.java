@@ -1,5 +1,6 @@
 package io.leasehold.internal.telemetry;
 
+import io.leasehold.internal.NetworkErrors;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStoreException;
 import org.slf4j.Logger;
@@ -8,10 +9,10 @@ import org.slf4j.Logger;
 public final class Failures {
     private Failures() {}
 
-    /** The message of a store's exception, or the class and message of any other. */
+    /** The message of a store's exception, or the class and message of any other. Includes a wrapped network error. */
     public static String describe(Throwable failure) {
         boolean fromStore = failure instanceof StateStoreException || failure instanceof LeaseStoreException;
-        return fromStore ? String.valueOf(failure.getMessage()) : failure.toString();
+        return NetworkErrors.addTo(fromStore ? String.valueOf(failure.getMessage()) : failure.toString(), failure);
     }
 
     /** A store in another language can throw a checked exception that it doesn't declare. */

@@ -1,10 +1,13 @@
 package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -15,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the stores of one server. A misconfigured store fails the start. A check without a result is repeated in the
- * background until it has one; a misconfiguration is then logged as an error. Thread-safe.
+ * background until it has one; a misconfiguration is then logged as an error. Each other cause is logged once. Thread-safe.
  */
 final class StartupChecks {
     interface Check {
@@ -23,10 +26,11 @@ final class StartupChecks {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(StartupChecks.class);
-    private static final String NOT_YET = "The lease store can't be used yet; retrying";
+    private static final String NOT_YET = "The lease store can't be used yet; retrying. {}";
 
     private final Duration timeout;
     private final Executor retries;
+    private final FailureStreak failures = new FailureStreak();
     private volatile boolean closed;
 
     /**
@@ -46,9 +50,9 @@ final class StartupChecks {
             if (e.getCause() instanceof LeaseConfigurationException misconfigured) {
                 throw misconfigured;
             }
-            LOG.warn(NOT_YET, e.getCause());
+            logNoResult(Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
-            LOG.warn(NOT_YET, e);
+            LOG.warn(NOT_YET, "Its check had no result within " + timeout.toMillis() + " ms");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -71,7 +75,7 @@ final class StartupChecks {
     }
 
     /** Returns whether the check had a result. */
-    private static boolean retry(Check check) {
+    private boolean retry(Check check) {
         try {
             check.run();
         } catch (LeaseConfigurationException e) {
@@ -79,10 +83,19 @@ final class StartupChecks {
                     "The lease store failed its delayed startup check, so its guarantees may not hold. {}",
                     e.getMessage());
         } catch (LeaseStoreException | RuntimeException e) {
-            LOG.debug(NOT_YET, e);
+            logNoResult(e);
             return false;
         }
         return true;
+    }
+
+    private void logNoResult(Throwable cause) {
+        String description = Failures.describe(cause);
+        if (!closed && failures.isNews(description)) {
+            LOG.warn(NOT_YET, description, cause);
+        } else {
+            LOG.debug(NOT_YET, description, cause);
+        }
     }
 
     /** Ends the retries. */

@@ -46,6 +46,25 @@ class StartupChecksTest {
     }
 
     @Test
+    void theCauseBehindATimeoutIsLoggedOnce(CapturedOutput output) {
+        Thread test = Thread.currentThread();
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        new StartupChecks(Duration.ZERO, retries::add).run(List.of(() -> {
+            if (Thread.currentThread().equals(test)) {
+                throw new LeaseStoreException("The certificate has expired");
+            }
+            answer.join();
+        }));
+        answer.complete(true);
+        retries.remove().run();
+        retries.remove().run();
+        assertThat(output.getAll().lines().filter(line -> line.matches(".*WARN.*can't be used yet.*")))
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("no result within"),
+                        second -> assertThat(second).contains("The certificate has expired"));
+    }
+
+    @Test
     void eachCheckRunsUntilItPasses() {
         List<String> passed = new ArrayList<>();
         checks.run(List.of(() -> passed.add("first"), this::failTwice, () -> passed.add("last")));
