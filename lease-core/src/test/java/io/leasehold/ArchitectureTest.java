@@ -97,7 +97,7 @@ class ArchitectureTest {
                         "H2Dialect", // Ends the transactions that block a new leader.
                         "MongoCalls", // The driver's timeout doesn't cover a blocked socket write.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
-                        "S3Requests", // The SDK's timeout doesn't cover the look-up of credentials.
+                        "TimeLimit", // The SDK's timeout doesn't cover the look-up of credentials.
                         "PodProcess"); // Checks in the background that its pod is visible.
     }
 

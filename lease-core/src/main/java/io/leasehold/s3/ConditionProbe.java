@@ -23,12 +23,16 @@ final class ConditionProbe {
     static final int SPARES = 16;
 
     private static final String WRONG_ETAG = "\"" + "0".repeat(32) + "\"";
-    private static final int REPLACE_ATTEMPTS = 3;
+    private static final int REPLACE_ATTEMPTS = 8;
+
+    /** Only a defective server creates it. The name is fixed, so that restarts don't add objects. */
+    private static final String MISSING = "probes/missing-object";
 
     private final S3Requests requests;
     private final Duration timeout;
     private final String spare = "probes/" + ThreadLocalRandom.current().nextInt(SPARES);
     private final Lock running = new ReentrantLock();
+    private volatile boolean bare;
     private volatile boolean passed;
     private volatile @Nullable String defect;
 
@@ -48,9 +52,14 @@ final class ConditionProbe {
         }
     }
 
+    /** The value of If-Match for an ETag. Some Ceph servers refuse the quotes that they send. Only for a server that has passed. */
+    String ifMatch(String etag) {
+        return bare ? unquoted(etag) : etag;
+    }
+
     /** Checks the permission with a write whose condition is never true. Only for a server that has passed. */
     void requireWritable(String key) throws IOException, InterruptedException {
-        if (accepts(key, WRONG_ETAG)) {
+        if (accepts(key, ifMatch(WRONG_ETAG))) {
             String found = "it wrote " + requests.location(key) + " although If-Match named another ETag";
             defect = found;
             throw refusal(found);
@@ -72,35 +81,54 @@ final class ConditionProbe {
     }
 
     private @Nullable String findDefect() throws IOException, InterruptedException {
-        String missing = "probes/missing-" + UUID.randomUUID();
         // A read comes first, because some servers create a missing bucket on a write. It also needs s3:ListBucket.
-        if (requests.get(missing) != null) {
-            return "it returned an object that nobody wrote";
+        if (requests.get(MISSING) != null) {
+            return createdMissing();
         }
         boolean created = accepts(spare, null);
         if (created && accepts(spare, null)) {
             return "it replaced an object in spite of If-None-Match";
         }
-        String etag = spareEtag();
-        if (accepts(spare, WRONG_ETAG)) {
+        // The refusals below prove something only in the form of If-Match that the server accepts.
+        String etag = replaceSpare();
+        bare = !etag.contains("\"");
+        if (accepts(spare, ifMatch(WRONG_ETAG))) {
             return "it replaced an object although If-Match named another ETag";
         }
-        if (accepts(missing, etag)) {
-            return "it created the missing object " + requests.location(missing) + " in spite of If-Match";
-        }
-        requireReplaceable(etag);
-        return null;
+        return accepts(MISSING, etag) ? createdMissing() : null;
     }
 
-    /** A server that refuses every write would pass the other steps. This is no verdict, because a 409 can cause it too. */
-    private void requireReplaceable(String etag) throws IOException, InterruptedException {
+    private String createdMissing() {
+        return "it created the missing object " + requests.location(MISSING)
+                + " in spite of If-Match (delete that object once the server is fixed)";
+    }
+
+    /**
+     * Returns the value of If-Match with which the server has replaced the spare. A server that refuses every write would pass
+     * the other steps. A failure is no verdict, because it is safe to try again.
+     */
+    private String replaceSpare() throws IOException, InterruptedException {
+        String etag = spareEtag();
+        boolean withoutQuotes = false;
         for (int attempt = 0; attempt < REPLACE_ATTEMPTS; attempt++) {
-            if (accepts(spare, etag) || !spareEtag().equals(etag)) {
-                return;
+            String condition = withoutQuotes ? unquoted(etag) : etag;
+            if (accepts(spare, condition)) {
+                return condition;
             }
+            // If another instance has replaced the spare, the refusal was right.
+            String now = spareEtag();
+            if (now.equals(etag)) {
+                withoutQuotes = !withoutQuotes;
+            }
+            etag = now;
         }
         throw new IOException("the server refuses to replace " + requests.location(spare)
-                + " although If-Match names its ETag. If this persists, the server can't hold a lease");
+                + " although If-Match names its ETag, with or without quotes. If this persists, check that no proxy"
+                + " changes ETags, or use a server that supports If-Match on PutObject");
+    }
+
+    private static String unquoted(String etag) {
+        return etag.replace("\"", "");
     }
 
     private String spareEtag() throws IOException, InterruptedException {

@@ -3,19 +3,21 @@ package io.leasehold.s3;
 import io.leasehold.versioned.VersionedStore;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /** Objects as versioned values, with the ETag as the version. No write is sent before the server has passed the probe. */
 final class S3Bucket implements VersionedStore {
+    private final TimeLimit limit;
     private final S3Requests requests;
     private final ConditionProbe probe;
 
-    S3Bucket(S3Requests requests, Duration timeout) {
-        this.requests = requests;
-        this.probe = new ConditionProbe(requests, timeout);
+    S3Bucket(S3Client client, S3Stores.Options options) {
+        this.limit = new TimeLimit(options.timeout());
+        this.requests = new S3Requests(client, options, limit);
+        this.probe = new ConditionProbe(requests, options.timeout());
     }
 
     @Override
@@ -27,13 +29,17 @@ final class S3Bucket implements VersionedStore {
     public @Nullable String write(String key, byte[] bytes, @Nullable String expectedVersion)
             throws IOException, InterruptedException {
         probe.requirePassed();
-        return requests.put(key, bytes, expectedVersion);
+        return requests.put(key, bytes, expectedVersion == null ? null : probe.ifMatch(expectedVersion));
     }
 
     @Override
     public void check(String key) throws IOException, InterruptedException {
-        probe.requirePassed();
-        probe.requireWritable(key);
+        try {
+            probe.requirePassed();
+            probe.requireWritable(key);
+        } catch (TimeLimit.Exceeded e) {
+            throw limit.awaitCause(e);
+        }
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.leasehold.s3;
 
 import io.leasehold.store.LeaseConfigurationException;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.Objects;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -9,7 +11,8 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 final class S3Errors {
     private static final String PERMISSIONS =
             "Allow s3:GetObject and s3:PutObject for the objects below the prefix, and"
-                    + " s3:ListBucket for the bucket. With SSE-KMS, also allow kms:GenerateDataKey and kms:Decrypt.";
+                    + " s3:ListBucket for the bucket. With SSE-KMS, also allow kms:GenerateDataKey and kms:Decrypt."
+                    + " For a directory bucket, allow s3express:CreateSession instead.";
 
     private S3Errors() {}
 
@@ -19,10 +22,18 @@ final class S3Errors {
     }
 
     /** Whether a conditional write was refused because of its condition. */
-    static boolean isConflict(S3Exception e) {
-        return e.statusCode() == 412
-                || (e.statusCode() == 409 && code(e).equals("ConditionalRequestConflict"))
-                || isMissingKey(e);
+    static boolean isFalseCondition(S3Exception e) {
+        return e.statusCode() == 412 || isMissingKey(e);
+    }
+
+    /** Whether a write met another operation on its object. Servers have several codes for that. */
+    static boolean isBusy(S3Exception e) {
+        return e.statusCode() == 409;
+    }
+
+    static IOException stillBusy(S3Exception e, Duration timeout) {
+        return new IOException(
+                "the object stayed busy for " + timeout.toMillis() + " ms; the server answered " + describe(e), e);
     }
 
     /** Returns a {@link LeaseConfigurationException} if a person has to act, and otherwise the error itself. */
@@ -36,10 +47,15 @@ final class S3Errors {
                         e);
             case "AccessDenied", "AllAccessDisabled" ->
                 new LeaseConfigurationException("A permission is missing: " + refused, PERMISSIONS, e);
-            case "InvalidAccessKeyId", "SignatureDoesNotMatch" ->
+            case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidSecurity", "Unauthorized" ->
                 new LeaseConfigurationException(
                         "The server rejects the credentials: " + refused,
                         "Correct the access key and the secret key of the S3 client.",
+                        e);
+            case "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired" ->
+                new LeaseConfigurationException(
+                        "The server rejects the credentials: " + refused,
+                        "Renew the session token of the S3 client, or use a role, whose credentials the SDK refreshes.",
                         e);
             case "PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException" ->
                 new LeaseConfigurationException(
@@ -49,8 +65,8 @@ final class S3Errors {
             case "NotImplemented" ->
                 new LeaseConfigurationException(
                         "The server lacks a feature: " + refused,
-                        "Use a server that supports If-Match and If-None-Match on PutObject. If it only lacks the SDK's"
-                                + " checksums, set AWS_REQUEST_CHECKSUM_CALCULATION=when_required.",
+                        "Use a server that supports If-Match and If-None-Match on PutObject, and ListObjectsV2. If it"
+                                + " only lacks the SDK's checksums, set AWS_REQUEST_CHECKSUM_CALCULATION=when_required.",
                         e);
             default -> e;
         };

@@ -1,21 +1,19 @@
 package io.leasehold.s3;
 
-import io.leasehold.internal.BoundedCall;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
-import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
-import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -26,12 +24,13 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** Sends requests for the keys below the prefix. Each request is sent once, and ends within the timeout. Thread-safe. */
+/** Sends requests for the keys below the prefix. Each call ends within the timeout, and the SDK repeats none. Thread-safe. */
 final class S3Requests {
     /** Every commit uploads the whole state within one timeout. */
     static final int SIZE_LIMIT = 4 * 1024 * 1024;
 
-    private static final long GRACE_S = 30;
+    private static final long FIRST_PAUSE_MS = 20;
+    private static final long LONGEST_PAUSE_MS = 320;
 
     /** The bytes are null if the object is over the limit. */
     private static final class Download {
@@ -48,13 +47,15 @@ final class S3Requests {
     private final String bucket;
     private final String prefix;
     private final Duration timeout;
+    private final TimeLimit limit;
     private final AwsRequestOverrideConfiguration overrides;
 
-    S3Requests(S3Client client, S3Stores.Options options) {
+    S3Requests(S3Client client, S3Stores.Options options, TimeLimit limit) {
         this.client = client;
         this.bucket = options.bucket();
         this.prefix = options.prefix();
         this.timeout = options.timeout();
+        this.limit = limit;
         this.overrides = AwsRequestOverrideConfiguration.builder()
                 .apiCallTimeout(timeout)
                 .apiCallAttemptTimeout(timeout)
@@ -79,7 +80,7 @@ final class S3Requests {
                 .build();
         Download download;
         try {
-            download = send(() -> client.getObject(request, S3Requests::download));
+            download = limit.run(() -> client.getObject(request, S3Requests::download));
         } catch (S3Exception e) {
             if (S3Errors.isMissingKey(e)) {
                 return null;
@@ -104,7 +105,14 @@ final class S3Requests {
         return new Download(response, bytes);
     }
 
-    /** Writes if the object has the ETag, or if it is missing and the ETag is null. Returns the new ETag, or null after a conflict. */
+    /**
+     * Writes if the object has the ETag, or if it is missing and the ETag is null. Returns the new ETag, or null if the condition
+     * was false.
+     *
+     * <p>While another write of the object is running, the server doesn't evaluate the condition. The same request is then sent
+     * again, until the timeout. That is safe even if the other write is an earlier one of this instance: once it is stored, the
+     * condition is false.
+     */
     @Nullable
     String put(String key, byte[] bytes, @Nullable String etag) throws IOException, InterruptedException {
         PutObjectRequest request = PutObjectRequest.builder()
@@ -115,22 +123,58 @@ final class S3Requests {
                 .overrideConfiguration(overrides)
                 .build();
         try {
-            return requireEtag(send(() -> client.putObject(request, RequestBody.fromBytes(bytes)))
+            return requireEtag(retryWhileBusy(() -> client.putObject(request, RequestBody.fromBytes(bytes)))
                     .eTag());
         } catch (S3Exception e) {
-            if (S3Errors.isConflict(e)) {
+            if (S3Errors.isFalseCondition(e)) {
                 return null;
             }
             throw S3Errors.explain(e, "PutObject", bucket, location(key));
         }
     }
 
+    /** All attempts share one timeout, and none begins after it. */
+    private <T> T retryWhileBusy(Callable<T> write) throws IOException, InterruptedException {
+        CountDownLatch givenUp = new CountDownLatch(1);
+        AtomicReference<@Nullable S3Exception> busy = new AtomicReference<>();
+        try {
+            return limit.run(() -> repeat(write, busy::set, givenUp));
+        } catch (TimeLimit.Exceeded e) {
+            S3Exception last = busy.get();
+            throw last == null ? e : S3Errors.stillBusy(last, timeout);
+        } finally {
+            givenUp.countDown();
+        }
+    }
+
+    private static <T> T repeat(Callable<T> write, Consumer<S3Exception> onBusy, CountDownLatch givenUp)
+            throws Exception {
+        for (long pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+            try {
+                return write.call();
+            } catch (S3Exception e) {
+                if (!S3Errors.isBusy(e)) {
+                    throw e;
+                }
+                onBusy.accept(e);
+                // Random, so that two writers don't keep meeting.
+                if (givenUp.await(ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs), TimeUnit.MILLISECONDS)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Returns the keys in any order. It lists their whole directory, because a directory bucket allows no other prefix. */
     List<String> list(String start) throws IOException, InterruptedException {
         List<String> keys = new ArrayList<>();
+        String directory = start.substring(0, start.lastIndexOf('/') + 1);
         String token = null;
         while (true) {
-            ListObjectsV2Response page = page(start, token);
-            page.contents().forEach(object -> keys.add(object.key().substring(prefix.length())));
+            ListObjectsV2Response page = page(directory, token);
+            page.contents().stream()
+                    .filter(object -> object.key().startsWith(prefix + start))
+                    .forEach(object -> keys.add(object.key().substring(prefix.length())));
             if (!Boolean.TRUE.equals(page.isTruncated())) {
                 return keys;
             }
@@ -142,17 +186,17 @@ final class S3Requests {
         }
     }
 
-    private ListObjectsV2Response page(String start, @Nullable String token) throws IOException, InterruptedException {
+    private ListObjectsV2Response page(String directory, @Nullable String token) throws IOException, InterruptedException {
         ListObjectsV2Request request = ListObjectsV2Request.builder()
                 .bucket(bucket)
-                .prefix(prefix + start)
+                .prefix(prefix + directory)
                 .continuationToken(token)
                 .overrideConfiguration(overrides)
                 .build();
         try {
-            return send(() -> client.listObjectsV2(request));
+            return limit.run(() -> client.listObjectsV2(request));
         } catch (S3Exception e) {
-            throw S3Errors.explain(e, "ListObjectsV2", bucket, location(start));
+            throw S3Errors.explain(e, "ListObjectsV2", bucket, location(directory));
         }
     }
 
@@ -161,41 +205,5 @@ final class S3Requests {
             throw new IOException("the server's reply has no ETag, which conditional writes need");
         }
         return etag;
-    }
-
-    /** The SDK's timeout closes the connection, but doesn't end a look-up of credentials or of a host name. */
-    private <T> T send(Callable<T> request) throws IOException, InterruptedException {
-        try {
-            return BoundedCall.run(request, timeout, S3Requests::abandon);
-        } catch (TimeoutException e) {
-            throw timedOut(e);
-        } catch (ExecutionException e) {
-            Throwable cause = e.getCause();
-            if (cause instanceof ApiCallTimeoutException || cause instanceof ApiCallAttemptTimeoutException) {
-                throw timedOut(cause);
-            }
-            if (cause instanceof RuntimeException failure) {
-                throw failure;
-            }
-            throw new IOException(String.valueOf(cause), cause);
-        }
-    }
-
-    private IOException timedOut(Throwable cause) {
-        return new IOException(
-                "no answer within " + timeout.toMillis() + " ms, from the server or from the source of the credentials",
-                cause);
-    }
-
-    /** A slow look-up of credentials has to finish once, or no request would ever have them. So the interrupt comes late. */
-    private static void abandon(Future<?> request) {
-        try {
-            request.get(GRACE_S, TimeUnit.SECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            request.cancel(true);
-        } catch (InterruptedException e) {
-            request.cancel(true);
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -65,15 +65,15 @@ public final class S3Stores {
     }
 
     /**
-     * Creates the stores without I/O. Their requests have the timeout of the options and no retries, whatever the client's
-     * settings are.
+     * Creates the stores without I/O. Their requests have the timeout of the options and none of the SDK's retries, whatever
+     * the client's settings are.
      *
      * @param client the application's client, which is neither changed nor closed
      * @param options where the objects are
      * @return the factory of stores
      */
     public static S3Stores of(S3Client client, Options options) {
-        return new S3Stores(new S3Bucket(new S3Requests(client, options), options.timeout()));
+        return new S3Stores(new S3Bucket(client, options));
     }
 
     /**

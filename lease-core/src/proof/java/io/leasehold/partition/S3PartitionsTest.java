@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.s3.S3Stores;
 import io.leasehold.s3.SeaweedServer;
+import io.leasehold.s3.VendorProxy;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +34,21 @@ class S3PartitionsTest {
             deployment.awaitBalance();
             await().untilAsserted(() -> assertThat(deployment.running())
                     .allMatch(instance -> instance.partitions().status().failure() == null));
+        }
+    }
+
+    @Test
+    void theQuirksOfOtherVendorsAreWorkedAround() throws Exception {
+        try (VendorProxy proxy = new VendorProxy(SeaweedServer.shared().port());
+                S3Client client = SeaweedServer.clientBuilder(proxy.port(), SeaweedServer.MINIMAL)
+                        .build();
+                Deployment deployment = new Deployment(() -> connect(client), 4)) {
+            List<RunningInstance> instances = deployment.start(2);
+            deployment.awaitBalance();
+            instances.get(1).partitions().check();
+
+            deployment.stop(instances.get(0));
+            deployment.awaitBalance();
         }
     }
 

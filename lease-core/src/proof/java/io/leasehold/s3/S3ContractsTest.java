@@ -14,7 +14,7 @@ class S3ContractsTest extends VersionedStoreContract {
             new S3Stores.Options(SeaweedServer.BUCKET, UUID.randomUUID() + "/", Duration.ofMinutes(1));
 
     /** Shared by the handles of a test, so that the probe runs once. */
-    private final S3Bucket bucket = new S3Bucket(new S3Requests(server.client(), options), options.timeout());
+    private final S3Bucket bucket = new S3Bucket(server.client(), options);
 
     @Override
     protected VersionedStore newStore() {

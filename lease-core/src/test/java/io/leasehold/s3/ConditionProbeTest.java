@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.s3.FakeS3.Defect;
+import io.leasehold.s3.FakeS3.Quirk;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +68,64 @@ class ConditionProbeTest {
         server.heal();
         server.have(defect);
         assertWritesFail("ignores the conditions");
+    }
+
+    @Test
+    void aServerThatWantsETagsWithoutQuotesGetsThem() throws Exception {
+        server.have(Quirk.WANTS_BARE_ETAGS);
+        lease.check();
+        assertThat(claimLease()).isEqualTo(WriteOutcome.CONFIRMED);
+        assertThat(lease.replace(lease.read(), claim("b", 2))).isEqualTo(WriteOutcome.CONFIRMED);
+        StateSession first = stores.state("orders").open(1, "a", "lease-1");
+        first.write(Map.of("orders", "1"));
+        assertThat(stores.state("orders").open(2, "b", "lease-1").entries()).containsEntry("orders", "1");
+        assertThatThrownBy(() -> first.write(Map.of("orders", "2"))).isInstanceOf(StateFenceException.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            mode = Mode.EXCLUDE,
+            names = {"REFUSES_EVERY_IF_MATCH", "SENDS_NO_ETAG"})
+    void conditionsAreProvedInTheFormThatTheServerWants(Defect defect) {
+        server.have(Quirk.WANTS_BARE_ETAGS);
+        server.have(defect);
+        assertWritesFail("ignores the conditions");
+    }
+
+    @Test
+    void aWriteOfAnotherInstanceDoesNotProveThatOwnWritesWork() {
+        server.have(Defect.REFUSES_EVERY_IF_MATCH);
+        server.beforeEachRequest(request -> {
+            if (request.matches("PUT probes/\\d+")) {
+                server.put(request.substring("PUT ".length()), "written by another instance");
+            }
+        });
+        assertThatThrownBy(lease::check).isInstanceOf(LeaseStoreException.class);
+    }
+
+    @Test
+    void aBusyObjectDoesNotProveThatAConditionIsEnforced() {
+        server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
+        server.refuse("PUT probes/missing-", 409, "ConditionalRequestConflict");
+        AtomicInteger writes = new AtomicInteger();
+        server.beforeEachRequest(request -> {
+            if (request.startsWith("PUT probes/missing-") && writes.incrementAndGet() == 2) {
+                server.heal();
+                server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
+            }
+        });
+        assertWritesFail("ignores the conditions");
+    }
+
+    @Test
+    void restartsOnADefectiveServerLeaveNoMoreObjects() {
+        server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
+        for (int start = 0; start < 3; start++) {
+            assertThatThrownBy(server.stores().lease("orders")::check)
+                    .isInstanceOf(LeaseConfigurationException.class)
+                    .hasMessageContaining("delete");
+        }
+        assertThat(server.keys()).filteredOn(key -> !key.matches("probes/\\d+")).hasSize(1);
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,6 +45,14 @@ public final class FakeS3 implements AutoCloseable {
         SENDS_NO_ETAG
     }
 
+    /** A peculiarity of a vendor that Leasehold works around. */
+    public enum Quirk {
+        /** Ceph: the ETag has quotes, but If-Match must have none. */
+        WANTS_BARE_ETAGS,
+        /** A directory bucket lists only prefixes that end in a slash, and not in ascending order. */
+        LISTS_DIRECTORIES
+    }
+
     private record Stored(String text, String etag) {}
 
     private record Reply(int status, String body, @Nullable String etag) {
@@ -56,9 +66,11 @@ public final class FakeS3 implements AutoCloseable {
     private final HttpServer server;
     private final Map<String, Stored> objects = new TreeMap<>();
     private final Set<Defect> defects = EnumSet.noneOf(Defect.class);
+    private final Set<Quirk> quirks = EnumSet.noneOf(Quirk.class);
     private final List<String> requests = new ArrayList<>();
     private final List<S3Client> clients = new ArrayList<>();
     private @Nullable Fault fault;
+    private Consumer<String> beforeRequest = request -> {};
 
     public FakeS3() {
         try {
@@ -98,6 +110,15 @@ public final class FakeS3 implements AutoCloseable {
         defects.add(defect);
     }
 
+    public synchronized void have(Quirk quirk) {
+        quirks.add(quirk);
+    }
+
+    /** The action is given each request, such as {@code PUT leases/orders}, and may change this server before it answers. */
+    synchronized void beforeEachRequest(Consumer<String> action) {
+        beforeRequest = action;
+    }
+
     /** Answers the requests that begin with a text, such as {@code PUT leases/}, with an error. */
     public synchronized void refuse(String start, int status, String code) {
         fault = new Fault(request -> request.startsWith(start), Reply.error(status, code), false);
@@ -124,6 +145,10 @@ public final class FakeS3 implements AutoCloseable {
         return List.copyOf(objects.keySet());
     }
 
+    synchronized String text(String key) {
+        return read(key).body();
+    }
+
     synchronized void put(String key, String text) {
         objects.put(key, new Stored(text, "\"" + UUID.randomUUID() + "\""));
     }
@@ -148,6 +173,7 @@ public final class FakeS3 implements AutoCloseable {
         String method = key.isEmpty() ? "LIST" : exchange.getRequestMethod();
         String request = method + " " + key;
         requests.add(request);
+        beforeRequest.accept(request);
         Fault due = fault != null && fault.applies().test(request) ? fault : null;
         if (due != null && !due.afterStoring()) {
             return due.reply();
@@ -187,8 +213,11 @@ public final class FakeS3 implements AutoCloseable {
         if (ifMatch == null) {
             return ifNoneMatch && !defects.contains(Defect.IGNORES_IF_NONE_MATCH);
         }
+        boolean bare = quirks.contains(Quirk.WANTS_BARE_ETAGS);
+        String etag = bare ? stored.etag().replace("\"", "") : stored.etag();
         return defects.contains(Defect.REFUSES_EVERY_IF_MATCH)
-                || (!ifMatch.equals(stored.etag()) && !defects.contains(Defect.IGNORES_A_WRONG_ETAG));
+                || (bare && ifMatch.startsWith("\""))
+                || (!ifMatch.equals(etag) && !defects.contains(Defect.IGNORES_A_WRONG_ETAG));
     }
 
     /** Decodes {@code aws-chunked} for ASCII contents. */
@@ -211,9 +240,16 @@ public final class FakeS3 implements AutoCloseable {
         Stream.of(uri.getQuery().split("&", -1))
                 .map(parameter -> parameter.split("=", 2))
                 .forEach(pair -> query.put(pair[0], pair[1]));
+        String prefix = query.getOrDefault("prefix", "");
+        String after = query.get("continuation-token");
+        boolean directories = quirks.contains(Quirk.LISTS_DIRECTORIES);
+        if (directories && !prefix.isEmpty() && !prefix.endsWith("/")) {
+            return Reply.error(400, "InvalidRequest");
+        }
+        Comparator<String> order = directories ? Comparator.reverseOrder() : Comparator.naturalOrder();
         List<String> rest = objects.keySet().stream()
-                .filter(key -> key.startsWith(query.getOrDefault("prefix", "")))
-                .filter(key -> key.compareTo(query.getOrDefault("continuation-token", "")) > 0)
+                .filter(key -> key.startsWith(prefix) && (after == null || order.compare(key, after) > 0))
+                .sorted(order)
                 .toList();
         String next = rest.size() > PAGE
                 ? "<IsTruncated>true</IsTruncated><NextContinuationToken>" + rest.get(PAGE - 1)

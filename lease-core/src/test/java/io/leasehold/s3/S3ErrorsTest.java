@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.WriteOutcome;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -36,9 +38,7 @@ class S3ErrorsTest {
     @ParameterizedTest
     @CsvSource({
         "412, PreconditionFailed, again and again",
-        "409, ConditionalRequestConflict, again and again",
         "404, NoSuchKey, again and again",
-        "409, OperationAborted, 409",
         "404, NoSuchBucket, doesn't exist",
         "403, AccessDenied, permission"
     })
@@ -55,6 +55,11 @@ class S3ErrorsTest {
         "GET probes/missing-, 403, AccessDenied, s3:ListBucket",
         "PUT leases/, 403, AccessDenied, PutObject for s3://leases/leases/orders",
         "GET, 403, InvalidAccessKeyId, rejects the credentials",
+        "GET, 400, ExpiredToken, rejects the credentials",
+        "GET, 400, InvalidToken, rejects the credentials",
+        "GET, 400, TokenRefreshRequired, rejects the credentials",
+        "GET, 403, InvalidTokenId, rejects the credentials",
+        "GET, 401, Unauthorized, rejects the credentials",
         "GET, 301, PermanentRedirect, lease.s3.region",
         "GET, 400, AuthorizationHeaderMalformed, lease.s3.region",
         "PUT, 501, NotImplemented, If-Match"
@@ -67,10 +72,21 @@ class S3ErrorsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"503, SlowDown", "400, ExpiredToken", "403, RequestTimeTooSkewed"})
+    @CsvSource({"503, SlowDown", "400, RequestTimeout", "403, RequestTimeTooSkewed"})
     void anErrorThatCanPassIsNoMisconfiguration(int status, String code) {
         server.refuse("", status, code);
         assertThatThrownBy(lease::check).isInstanceOf(LeaseStoreException.class);
+    }
+
+    @Test
+    void expiredCredentialsAreNoVerdict() throws Exception {
+        LeaseSnapshot free = lease.read();
+        server.refuse("", 400, "ExpiredToken");
+        assertThatThrownBy(() -> lease.replace(free, claim("a", 1)))
+                .isInstanceOf(LeaseStoreException.class)
+                .hasMessageContainingAll("rejects the credentials", "ExpiredToken", "refresh");
+        server.heal();
+        assertThat(lease.replace(free, claim("a", 1))).isEqualTo(WriteOutcome.CONFIRMED);
     }
 
     @Test

@@ -14,10 +14,13 @@ import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,6 +31,10 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.retry.RetryMode;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.HttpExecuteResponse;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /** Which requests are sent, and how they end, with a client that retries by default. */
@@ -123,6 +130,76 @@ class S3RequestsTest {
             server.put("leases/outbox-" + member, "{}");
         }
         assertThat(stores.lease("outbox-0").highestMember()).hasValue(3 * FakeS3.PAGE);
+    }
+
+    @Test
+    void aDirectoryBucketIsListed() throws Exception {
+        server.have(FakeS3.Quirk.LISTS_DIRECTORIES);
+        for (String name : List.of("inbox-30", "outbox-0", "outbox-12", "outbox-2", "outbox-9", "outboxes-40")) {
+            server.put("leases/" + name, "{}");
+        }
+        assertThat(stores.lease("outbox-0").highestMember()).hasValue(12);
+    }
+
+    private static final class WithoutDns implements SdkHttpClient, ExecutableHttpRequest {
+        @Override
+        public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+            return this;
+        }
+
+        @Override
+        public HttpExecuteResponse call() throws UnknownHostException {
+            throw new UnknownHostException("storage.invalid");
+        }
+
+        @Override
+        public void abort() {}
+
+        @Override
+        public void close() {}
+    }
+
+    @Test
+    void anUnknownHostIsNamed() {
+        S3ClientBuilder builder = server.clientBuilder().httpClient(new WithoutDns());
+        assertThatThrownBy(server.stores(builder, Duration.ofMinutes(1)).lease("orders")::check)
+                .hasMessageContaining("UnknownHostException: storage.invalid");
+    }
+
+    @Test
+    void aTimeoutNamesTheLateFailureOfAnEarlierRequest() {
+        CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
+        CompletableFuture<AwsCredentials> never = new CompletableFuture<>();
+        AtomicBoolean first = new AtomicBoolean(true);
+        S3ClientBuilder builder = server.clientBuilder().credentialsProvider(() -> {
+            if (first.getAndSet(false) && givenUp.join()) {
+                throw SdkClientException.create("Unable to reach the token service");
+            }
+            return never.join();
+        });
+        LeaseStore waiting = server.stores(builder, Duration.ofMillis(50)).lease("orders");
+        try {
+            assertThatThrownBy(waiting::read).hasMessageContaining("no answer");
+            givenUp.complete(true);
+            await().untilAsserted(() -> assertThatThrownBy(waiting::read)
+                    .hasMessageContainingAll("no answer", "Unable to reach the token service"));
+        } finally {
+            never.cancel(false);
+        }
+    }
+
+    @Test
+    void aCheckWaitsForTheCauseOfItsTimeout() {
+        S3ClientBuilder builder = server.clientBuilder().credentialsProvider(() -> {
+            // A slow look-up: it outlasts the timeout.
+            new CompletableFuture<Boolean>()
+                    .completeOnTimeout(true, 300, TimeUnit.MILLISECONDS)
+                    .join();
+            throw SdkClientException.create("Unable to reach the token service");
+        });
+        assertThatThrownBy(server.stores(builder, Duration.ofMillis(1)).lease("orders")::check)
+                .isInstanceOf(LeaseStoreException.class)
+                .hasMessageContaining("Unable to reach the token service");
     }
 
     @Test
