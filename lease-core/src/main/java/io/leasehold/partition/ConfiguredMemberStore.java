@@ -2,6 +2,7 @@ package io.leasehold.partition;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.FailureStreak;
 import io.leasehold.partition.Partitions.Stores;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateStore;
@@ -37,6 +38,7 @@ final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     private final Consumer<LeaderLease> preparation;
     private final Map<Integer, Stores> members = new ConcurrentHashMap<>();
     private final Queue<LeaseStore> unclosed = new ConcurrentLinkedQueue<>();
+    private final FailureStreak checkFailures = new FailureStreak();
     private volatile boolean closed;
     private @Nullable Boolean offersRecords;
 
@@ -165,21 +167,33 @@ final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     public boolean offersRecords() {
         if (offersRecords == null) {
             try {
-                Optional<StateStore> record = first().state().partition(0);
-                record.ifPresent(StateStore::check);
-                offersRecords = record.isPresent();
-            } catch (LeaseConfigurationException e) {
-                LOG.warn(
-                        "{}: the partitions can't have records of their own, so their commits are slower. {}",
-                        settings.name(),
-                        e.getMessage());
-                offersRecords = false;
-            } catch (StateStoreException e) {
-                LOG.debug("{}: the partition records can't be checked; retrying", settings.name(), e);
+                offersRecords = checkRecords();
+            } catch (LeaseConfigurationException | StateStoreException e) {
+                String description = String.valueOf(e.getMessage());
+                if (checkFailures.isNews(description)) {
+                    LOG.warn("{}: the partition records can't be checked; retrying. {}", settings.name(), description);
+                }
                 return false;
             }
         }
         return offersRecords;
+    }
+
+    private boolean checkRecords() {
+        StateStore state = first().state();
+        try {
+            Optional<StateStore> record = state.partition(0);
+            record.ifPresent(StateStore::check);
+            return record.isPresent();
+        } catch (LeaseConfigurationException e) {
+            // An error of the whole store, such as an expired token, is no verdict on the records.
+            state.check();
+            LOG.warn(
+                    "{}: the partitions can't have records of their own, so their commits are slower. {}",
+                    settings.name(),
+                    e.getMessage());
+            return false;
+        }
     }
 
     @Override

@@ -246,18 +246,19 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Runs {@link LeaderLease#check()} for each lease that an instance has used, and for the one that a further instance would
-     * use. Claims nothing. Makes stores of its own, and closes them.
+     * Lists the leases if the store can. Runs {@link LeaderLease#check()} for each lease that an instance has used, and for the one
+     * that a further instance would use. Claims nothing. Makes stores of its own, and closes them.
      *
-     * @throws LeaseStoreException if one of the leases can't be used
+     * @throws LeaseStoreException if the listing fails, or one of the leases can't be used
      */
     public void check() throws LeaseStoreException {
         try (ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {})) {
+            int listed = store.storesOf(0).lease().highestMember().orElse(0);
             boolean used = true;
             for (int number = 0; used; number++) {
                 Stores opened = store.storesOf(number);
                 new LeaderLease(store.settingsOf(number), opened.lease(), opened.state()).check();
-                used = number == 0 || opened.lease().read().epoch() > 0;
+                used = number <= listed || opened.lease().read().epoch() > 0;
             }
         }
     }
