@@ -3,6 +3,7 @@ package io.leasehold.redis;
 import io.leasehold.store.UnsuitableStoreException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -35,13 +36,28 @@ final class RedisFailure extends Exception {
         }
         StringBuilder found = new StringBuilder();
         for (Throwable at = cause; at != null; at = at.getCause()) {
-            String message = String.valueOf(at.getMessage());
+            String message = Objects.requireNonNullElse(at.getMessage(), at.getClass().getSimpleName());
             if (found.indexOf(message) < 0) {
                 found.append(found.isEmpty() ? "" : ": ").append(message);
             }
         }
         String text = found.toString();
         return new RedisFailure(text, RedisRefusal.in(text).orElse(null), cause);
+    }
+
+    /** Like {@link #describe}, before a connection exists. A timeout then has few likely causes, and the server names none. */
+    static RedisFailure describeConnecting(Throwable failure, Duration timeout) {
+        RedisFailure described = describe(failure, timeout);
+        for (Throwable at = failure; at != null; at = at.getCause()) {
+            // The JDK, Lettuce and Netty have such classes without a common type.
+            if (at.getClass().getSimpleName().endsWith("TimeoutException")) {
+                return new RedisFailure(
+                        "there is no connection: " + described.found
+                                + ". Check the address, firewalls, and that either both sides use TLS or neither",
+                        described.getCause());
+            }
+        }
+        return described;
     }
 
     /** Tells failures apart that only a person can mend. */

@@ -47,7 +47,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
             if (!mayGoOn(e)) {
                 drop(connection);
             }
-            throw RedisFailure.describe(e, timeout);
+            throw sent == null ? RedisFailure.describeConnecting(e, timeout) : RedisFailure.describe(e, timeout);
         } catch (InterruptedException e) {
             if (sent != null) {
                 sent.cancel(true);

@@ -59,7 +59,8 @@ record RedisScript(String text, String digest) {
     /**
      * Whether the user may run the commands that are named, where the server can say so: from version 7. Each is asked about
      * whole, because later servers count its arguments. PERSIST fails on a server that refuses writes. It changes no contents,
-     * and every write runs it too.
+     * and every write runs it too. Then the commands are tried without effect, which also finds those that are disabled,
+     * and missing permissions before version 7. HSET lacks a value, and the server notices that only after the permission.
      */
     static final RedisScript MAY_RUN = of("""
             local rest = {HGETALL = {}, HGET = {'f'}, HSET = {'f', 'v'}, HDEL = {'f'}, EXISTS = {}, PERSIST = {}}
@@ -70,6 +71,15 @@ record RedisScript(String text, String digest) {
               end
             end
             redis.call('PERSIST', KEYS[1])
+            local idle = {HGET = {''}, HSET = {'', '', ''}, HDEL = {''}, EXISTS = {}}
+            for _, command in ipairs(ARGV) do
+              local reply = idle[command] and redis.pcall(command, KEYS[1], unpack(idle[command]))
+              local failure = type(reply) == 'table' and reply.err or ''
+              if failure:find('[Uu]nknown') or failure:find("can't run") then
+                return redis.error_reply('ERR the server refuses the command ' .. command
+                  .. '. Enable it, and allow it for this user')
+              end
+            end
             return 1
             """);
 

@@ -7,6 +7,9 @@ import io.leasehold.faults.Ports;
 import io.leasehold.file.LogCapture;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStoreException;
+import io.lettuce.core.RedisURI;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -65,6 +68,26 @@ class RedisCheckTest {
                 .hasMessageContaining("is a replica");
         server.command("REPLICAOF", "NO", "ONE");
         stores.lease("orders").check();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HGET", "HSET", "HDEL", "EXISTS"})
+    void aDisabledCommandFails(String command) {
+        server.start("--rename-command", command, "");
+        assertThatThrownBy(stores.state("orders")::check)
+                .isInstanceOf(StateStoreException.class)
+                .hasMessageContaining("refuses the command " + command);
+        assertThat(server.command("DBSIZE")).isEqualTo(":0");
+    }
+
+    @Test
+    void aTimeoutWhileConnectingNamesWhatToCheck() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                RedisStores impatient = RedisStores.to(
+                        RedisURI.create("rediss://127.0.0.1:" + silent.getLocalPort()),
+                        new RedisStores.Options("lease:", Duration.ofMillis(200)))) {
+            assertThatThrownBy(impatient.lease("orders")::check).hasMessageContainingAll("no connection", "TLS");
+        }
     }
 
     @Test
