@@ -14,6 +14,7 @@ import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.UnsuitableStoreException;
 import java.net.HttpURLConnection;
+import java.net.URL;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -35,6 +36,8 @@ final class ApiObject<T extends HasMetadata> {
             Set.of(HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND);
     /** A refusal by a quota, a policy or a webhook. No Role helps against those. */
     private static final Pattern ADMISSION = Pattern.compile("exceeded quota|denied (the )?request");
+    /** Faults of the cluster that can last. Other reasons aren't shown, because they may quote the object. */
+    private static final Pattern CLUSTER_FAULT = Pattern.compile("failed calling webhook|etcdserver: ");
 
     private final KubernetesStores api;
     private final NonNamespaceOperation<T, ? extends KubernetesResourceList<T>, Resource<T>> objects;
@@ -201,7 +204,7 @@ final class ApiObject<T extends HasMetadata> {
         try {
             return BoundedCall.run(request::get, api.limit(), call -> call.cancel(true));
         } catch (TimeoutException e) {
-            throw new LeaseStoreException(describe(verb) + " has no whole answer within " + api.limit(), e);
+            throw new LeaseStoreException(describe(verb) + " has no whole answer from " + address() + " within " + api.limit(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LeaseStoreException(describe(verb) + " was interrupted", e);
@@ -221,6 +224,12 @@ final class ApiObject<T extends HasMetadata> {
                 + "\"";
     }
 
+    /** Without the credentials that a URL can contain. */
+    private String address() {
+        URL url = api.client().getMasterUrl();
+        return url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort());
+    }
+
     /** The kind as a Role names it. */
     private String resource() {
         return group.isEmpty() ? plural : plural + "." + group;
@@ -233,7 +242,7 @@ final class ApiObject<T extends HasMetadata> {
     private String describe(String verb, KubernetesClientException failure) {
         String what = describe(verb);
         if (failure.getCode() <= 0) {
-            return what + " has no answer: " + rootOf(failure);
+            return what + " has no answer from " + address() + ": " + rootOf(failure);
         }
         if (isNamespaceTerminating(failure)) {
             return what
@@ -253,7 +262,9 @@ final class ApiObject<T extends HasMetadata> {
             case HttpURLConnection.HTTP_NOT_FOUND ->
                 what
                         + " is not possible (HTTP 404): there is no such namespace, or the API server does not know the kind.";
-            default -> what + " failed with HTTP " + failure.getCode() + ".";
+            default ->
+                what + " failed with HTTP " + failure.getCode() + "."
+                        + (CLUSTER_FAULT.matcher(reason(failure)).find() ? reason(failure) : "");
         };
     }
 
@@ -279,6 +290,7 @@ final class ApiObject<T extends HasMetadata> {
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        return root.getMessage() == null ? root.getClass().getSimpleName() : root.getMessage();
+        // The message of an unknown host is just its name.
+        return root.getClass().getSimpleName() + (root.getMessage() == null ? "" : ": " + root.getMessage());
     }
 }

@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.mockwebserver.http.MockResponse;
+import io.leasehold.faults.Ports;
 import io.leasehold.kubernetes.MockApiServer.Fault;
 import io.leasehold.kubernetes.MockApiServer.Request;
 import io.leasehold.state.ConditionalStateStore;
@@ -247,6 +248,31 @@ class KubernetesAnswersTest {
                 .isInstanceOf(LeaseStoreException.class)
                 .hasMessageContaining("the namespace is being deleted")
                 .hasMessageNotContaining("Role");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Internal error occurred: failed calling webhook policy.example.com",
+                "etcdserver: mvcc: database space exceeded"
+            })
+    void aServerThatRefusesEveryWriteSaysWhy(String reason) {
+        api.fault(request -> !request.method().equals("GET"), MockApiServer.status(500, reason));
+        assertThatThrownBy(() -> store.replace(store.read(), claim("a", 1))).hasMessageContaining(reason);
+    }
+
+    @Test
+    void aServerThatCannotBeReachedIsNamedWithTheKindOfError() {
+        String address = "127.0.0.1:" + Ports.reserve();
+        Config config = new ConfigBuilder(Config.empty())
+                .withMasterUrl("http://" + address)
+                .build();
+        try (KubernetesClient client =
+                        new KubernetesClientBuilder().withConfig(config).build();
+                KubernetesStores stores =
+                        KubernetesStores.of(client, new KubernetesStores.Options("shop", Duration.ofSeconds(10)))) {
+            assertThatThrownBy(stores.lease(name)::check).hasMessageContainingAll(address, "ConnectException");
+        }
     }
 
     @Test
