@@ -190,7 +190,7 @@ class LeaseRedisStoreTest {
                         assertThat(context).hasNotFailed();
                         assertThat(output)
                                 .as("the start gave up before the call did")
-                                .containsPattern("used yet; retrying\\s+java.util.concurrent.TimeoutException");
+                                .contains("used yet; retrying. Its check had no result within 5000 ms");
                         silent.close();
                     });
         }
