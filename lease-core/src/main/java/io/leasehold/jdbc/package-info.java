@@ -1,6 +1,5 @@
 /**
- * A lease and its state in a database: one row each, in PostgreSQL, MariaDB, H2 and what understands the
- * same SQL. For MySQL there is a script for the tables; it is untested.
+ * A lease and its state in a database: one row each, in PostgreSQL, MySQL, MariaDB or H2.
  *
  * <p>Every write is one statement on a connection of its own, committed by itself, on the condition of what was read. No
  * clock of a client or a server is in a condition, and times are stored as text in UTC. Only a commit of the state can be a

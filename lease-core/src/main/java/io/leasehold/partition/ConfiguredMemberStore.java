@@ -2,7 +2,7 @@ package io.leasehold.partition;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
-import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.FailureCauses;
 import io.leasehold.partition.Partitions.Stores;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateStore;
@@ -38,7 +38,7 @@ final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     private final Consumer<LeaderLease> preparation;
     private final Map<Integer, Stores> members = new ConcurrentHashMap<>();
     private final Queue<LeaseStore> unclosed = new ConcurrentLinkedQueue<>();
-    private final FailureStreak checkFailures = new FailureStreak();
+    private final FailureCauses checkFailures = new FailureCauses();
     private volatile boolean closed;
     private @Nullable Boolean offersRecords;
 

@@ -1,6 +1,6 @@
 package io.leasehold.partition;
 
-import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.FailureCauses;
 import io.leasehold.partition.PartitionProblem.Kind;
 import java.util.EnumMap;
 import java.util.List;
@@ -18,7 +18,7 @@ final class PartitionLog {
     private final Setup setup;
     private final Logger ownership;
     private final Map<Kind, Set<Integer>> problems = new EnumMap<>(Kind.class);
-    private final FailureStreak stateFailures = new FailureStreak();
+    private final FailureCauses stateFailures = new FailureCauses();
     private Overview overview;
     private List<Integer> seen = List.of();
     private List<Integer> logged = List.of();

@@ -1,6 +1,6 @@
 package io.leasehold.partition;
 
-import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.FailureCauses;
 import io.leasehold.internal.Workers;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +27,7 @@ final class Poller {
     private final Rebalancer rebalancer;
     private final Runnable closeStores;
     private final PartitionLog log;
-    private final FailureStreak causes = new FailureStreak();
+    private final FailureCauses causes = new FailureCauses();
     private volatile @Nullable String failure;
     private volatile boolean stopped;
     private int failures;

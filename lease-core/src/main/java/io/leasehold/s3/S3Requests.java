@@ -1,5 +1,6 @@
 package io.leasehold.s3;
 
+import java.net.HttpURLConnection;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
 import java.time.Duration;
@@ -165,13 +166,26 @@ final class S3Requests {
         }
     }
 
-    /** Returns the keys in any order. It lists their whole directory, because a directory bucket allows no other prefix. */
+    /**
+     * Returns the keys in any order. A directory bucket refuses a prefix that doesn't end in a slash, so the whole directory is
+     * listed there. Elsewhere, a policy may allow only the longer prefix.
+     */
     List<String> list(String start) throws IOException, InterruptedException {
+        try {
+            return list(start, start);
+        } catch (S3Exception e) {
+            if (e.statusCode() != HttpURLConnection.HTTP_BAD_REQUEST) {
+                throw e;
+            }
+            return list(start, start.substring(0, start.lastIndexOf('/') + 1));
+        }
+    }
+
+    private List<String> list(String start, String listed) throws IOException, InterruptedException {
         List<String> keys = new ArrayList<>();
-        String directory = start.substring(0, start.lastIndexOf('/') + 1);
         String token = null;
         while (true) {
-            ListObjectsV2Response page = page(directory, token);
+            ListObjectsV2Response page = page(listed, token);
             page.contents().stream()
                     .filter(object -> object.key().startsWith(prefix + start))
                     .forEach(object -> keys.add(object.key().substring(prefix.length())));
@@ -186,17 +200,17 @@ final class S3Requests {
         }
     }
 
-    private ListObjectsV2Response page(String directory, @Nullable String token) throws IOException, InterruptedException {
+    private ListObjectsV2Response page(String start, @Nullable String token) throws IOException, InterruptedException {
         ListObjectsV2Request request = ListObjectsV2Request.builder()
                 .bucket(bucket)
-                .prefix(prefix + directory)
+                .prefix(prefix + start)
                 .continuationToken(token)
                 .overrideConfiguration(overrides)
                 .build();
         try {
             return limit.run(() -> client.listObjectsV2(request));
         } catch (S3Exception e) {
-            throw S3Errors.explain(e, "ListObjectsV2", bucket, location(directory));
+            throw S3Errors.explain(e, "ListObjectsV2", bucket, location(start));
         }
     }
 

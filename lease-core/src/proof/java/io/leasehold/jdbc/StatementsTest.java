@@ -80,6 +80,7 @@ class StatementsTest {
         try (Connection transaction = recording(Connection.class, database.begin())) {
             assertThat(session.isReachedBy(transaction)).isTrue();
             session.tag(transaction);
+            assertThat(session.leadsElsewhere(transaction)).isFalse();
             StateSession.Joined joined = session.join(transaction, LIMIT, change);
             transaction.commit();
             assertThat(joined.ended(false)).isEqualTo(change != null);

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.state.StateSession;
@@ -117,6 +118,7 @@ class TransactionFigures {
             }
             StateSession.Joined joined = committed -> committed;
             if (kind != Kind.PLAIN) {
+                assertThat(session.leadsElsewhere(connection)).isFalse();
                 String number = Long.toString(System.nanoTime());
                 joined = session.join(
                         connection, Duration.ofSeconds(10), kind == Kind.FENCED ? null : before -> Map.of(key, number));

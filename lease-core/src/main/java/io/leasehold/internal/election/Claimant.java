@@ -5,7 +5,7 @@ import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.SurrenderReason;
-import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.FailureCauses;
 import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
@@ -44,7 +44,7 @@ final class Claimant {
     private final CrashMonitor crashes;
     private final Telemetry telemetry;
     private final String name;
-    private final FailureStreak openFailures = new FailureStreak();
+    private final FailureCauses openFailures = new FailureCauses();
 
     /** How long a claim is valid. It isn't renewed before its state is open. */
     private final long validNs;

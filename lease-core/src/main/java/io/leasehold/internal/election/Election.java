@@ -6,7 +6,7 @@ import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
-import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.FailureCauses;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashDetectors;
 import io.leasehold.internal.crash.CrashMonitor;
@@ -57,7 +57,7 @@ public final class Election {
     private final StoreValidator stores;
     private final Standby standby;
     private final Claimant claimant;
-    private final FailureStreak failures = new FailureStreak();
+    private final FailureCauses failures = new FailureCauses();
 
     private volatile Runnable requestStep = () -> {};
     /** A claim whose state isn't open yet. */

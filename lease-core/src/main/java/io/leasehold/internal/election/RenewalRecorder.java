@@ -5,7 +5,7 @@ import io.leasehold.LeaseObserver.Observed;
 import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
-import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.FailureCauses;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Observers;
@@ -24,7 +24,7 @@ final class RenewalRecorder {
 
     private final Term term;
     private final Telemetry telemetry;
-    private final FailureStreak failures = new FailureStreak();
+    private final FailureCauses failures = new FailureCauses();
     private Observed observation = Observers.UNOBSERVED;
     private Outcome outcome = Outcome.FAILED;
     private @Nullable Exception failure;

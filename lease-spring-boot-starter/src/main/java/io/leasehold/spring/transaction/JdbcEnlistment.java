@@ -24,9 +24,12 @@ final class JdbcEnlistment implements Transactions.Enlistment {
         this.jta = jta;
     }
 
-    /** Asked as late as possible, because the application can select a schema within its transaction. */
+    /**
+     * Asked as late as possible, because the application can select a schema within its transaction. Without JTA, the lookup has
+     * already asked the connection of another data source.
+     */
     boolean leadsElsewhere() {
-        return connection.belongsTo(state.database()) && connection.test(state::leadsElsewhere);
+        return (jta || connection.belongsTo(state.database())) && connection.test(state::leadsElsewhere);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.internal.BoundedCall;
-import io.leasehold.internal.FailureStreak;
+import io.leasehold.internal.FailureCauses;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
@@ -30,7 +30,7 @@ final class StartupChecks {
 
     private final Duration timeout;
     private final Executor retries;
-    private final FailureStreak failures = new FailureStreak();
+    private final FailureCauses failures = new FailureCauses();
     private volatile boolean closed;
 
     /**

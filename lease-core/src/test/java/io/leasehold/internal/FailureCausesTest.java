@@ -6,8 +6,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Each cause of a streak is logged once, and no message can flood the log. */
-class FailureStreakTest {
-    private final FailureStreak streak = new FailureStreak();
+class FailureCausesTest {
+    private final FailureCauses streak = new FailureCauses();
 
     @Test
     void idsAndNumbersAreNoNewCauseButAStatusIs() {

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * Decides which failures of a streak are logged: the first one with each cause. The very first is often only a timeout, and a
  * later one names the real cause. Thread-safe.
  */
-public final class FailureStreak {
+public final class FailureCauses {
     /** Request ids, ports, epochs and times don't make a new cause. An HTTP status does. */
     private static final Pattern DETAIL =
             Pattern.compile("(?<![\\w+/=-])(?![1-5]\\d\\d(?![\\w+/=-]))[\\w+/=-]*\\d[\\w+/=-]*");
