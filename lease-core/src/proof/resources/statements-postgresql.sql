@@ -2,6 +2,7 @@ insert into lease (name, epoch, sequence, holder, claim, ttl, expires_at, releas
 insert into lease select * from lease where name = '' and name = '-'
 insert into lease_state (lease_id, holder, epoch, sequence, entries, name) values (?, ?, ?, ?, ?, ?)
 insert into lease_state select * from lease_state where name = '' and name = '-'
+select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), c.oid) from pg_class c join pg_namespace n on n.oid = c.relnamespace where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid))
 select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), c.oid) from pg_class c join pg_namespace n on n.oid = c.relnamespace where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid)) and has_schema_privilege(n.oid, 'usage') and has_table_privilege(c.oid, 'select') and has_table_privilege(c.oid, 'update')
 select epoch from lease_state where name = ? and epoch = ? and holder = ? and set_config('idle_in_transaction_session_timeout', ?, true) is not null and pg_advisory_xact_lock_shared(hashtextextended(name, tableoid::bigint)) is not null and to_regclass('public.lease_state_name_epoch_key') is not null for key share
 select epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms from lease where name = ''

@@ -48,6 +48,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
     private final SessionExecutor sessions;
     private final Remedies remedies;
     private volatile @Nullable Cached cached;
+    /** As it was before the term opened. A fence must not rely on an index that a takeover may have preceded. */
+    private volatile @Nullable Dialect termDialect;
 
     JdbcStateStore(StateTable shared, String name, boolean isPartition) {
         this.shared = shared;
@@ -82,6 +84,15 @@ public final class JdbcStateStore extends ConditionalStateStore {
                 : Optional.of(new JdbcStateStore(shared, MemberNames.partition(name, number), true));
     }
 
+    Optional<Dialect> termDialect() {
+        return Optional.ofNullable(termDialect);
+    }
+
+    Dialect dialect() throws SQLException {
+        Dialect known = termDialect;
+        return known == null ? sessions.dialect() : known;
+    }
+
     <T> T call(SessionExecutor.Work<T> work) throws SQLException {
         return isPartition ? sessions.callForPartition(work) : sessions.call(work);
     }
@@ -91,7 +102,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     protected @Nullable StateRecord read() {
         try {
             Cached known = cached;
-            String digest = known == null ? null : shared.dialect().entriesDigest();
+            String digest = known == null ? null : dialect().entriesDigest();
             return call(session -> known == null || digest == null ? select(session) : select(session, digest, known))
                     .orElse(null);
         } catch (SQLException e) {
@@ -167,7 +178,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     @Override
     protected boolean write(@Nullable StateRecord expected, StateRecord next) {
         try {
-            Dialect dialect = shared.dialect();
+            Dialect dialect = dialect();
             if (expected != null && expected.sameTerm(next)) {
                 return call(session -> update(session, expected, next));
             }
@@ -179,14 +190,21 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private boolean openTerm(Session session, Dialect dialect, @Nullable StateRecord expected, StateRecord next)
             throws SQLException {
-        if (!isPartition || !shared.isAdapted()) {
-            shared.adapt(session, dialect);
-        }
+        Dialect adapted = shared.adapt(session, dialect, isPartition);
+        boolean opened;
         if (expected == null) {
-            return insert(session, next);
+            opened = insert(session, next);
+        } else {
+            new TermTag(adapted, name, expected).abortTransactions(session);
+            opened = adapted.asSuccessor(
+                    session,
+                    sql -> sessions.call(other -> other.execute(sql)),
+                    () -> update(session, expected, next));
         }
-        new TermTag(dialect, name, expected).abortTransactions(session);
-        return dialect.asSuccessor(session, sql -> sessions.call(other -> other.execute(sql)), () -> update(session, expected, next));
+        if (opened) {
+            termDialect = adapted;
+        }
+        return opened;
     }
 
     @Override
@@ -210,14 +228,14 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private boolean update(Session session, StateRecord expected, StateRecord next) throws SQLException {
         try (PreparedStatement statement =
-                session.prepare(shared.dialect().updateAlone(update(expected.sameTerm(next))))) {
+                session.prepare(dialect().updateAlone(update(expected.sameTerm(next))))) {
             bindUpdate(statement, expected, next);
             return session.write(statement);
         }
     }
 
     String update(boolean sameTerm) throws SQLException {
-        Dialect dialect = shared.dialect();
+        Dialect dialect = dialect();
         String entries = dialect.comparesEntriesByDigest() ? dialect.entriesDigest() : "entries";
         return "update " + table + " set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ?"
                 + " where name = ? and epoch = ? and holder = ? and sequence = ?"
@@ -232,7 +250,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
         if (expected.sameTerm(next)) {
             statement.setString(
                     10,
-                    shared.dialect().comparesEntriesByDigest()
+                    dialect().comparesEntriesByDigest()
                             ? digest(Json.writeEntries(expected.entries()))
                             : text(expected.entries()));
         }

@@ -57,15 +57,14 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
         try {
             return table.identity.leadsElsewhere(connection, name);
         } catch (SQLException e) {
-            LOG.debug("Can't tell where a transaction's connection leads, so it tries the fence", e);
-            return false;
+            throw store.failure("could not be compared with the table of a transaction's connection", e);
         }
     }
 
     @Override
     public void tag(Connection transaction, StateRecord term) {
         try {
-            new TermTag(table.dialect(), name, term).addTo(transaction);
+            new TermTag(store.dialect(), name, term).addTo(transaction);
         } catch (SQLException e) {
             throw store.failure("could not tag a transaction", e);
         }
@@ -74,7 +73,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public void untag(Connection connection, StateRecord term) {
         try {
-            new TermTag(table.dialect(), name, term).removeFrom(connection);
+            new TermTag(store.dialect(), name, term).removeFrom(connection);
         } catch (SQLException e) {
             LOG.debug("Can't remove the tag of a connection, which may be broken", e);
         }
@@ -147,7 +146,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
 
     /** Precedes each statement that takes a lock. {@link #ended} has to follow. */
     private Dialect limited(Connection transaction, Duration limit) throws SQLException {
-        Dialect dialect = table.dialect();
+        Dialect dialect = store.dialect();
         dialect.setIdleLimit(transaction, limit);
         return dialect;
     }
@@ -157,7 +156,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
         return switch (SqlFailure.of(cause)) {
             case ABORTED -> TransactionFailure.aborted(failure);
             case CONFLICT -> {
-                String remedy = table.explainConflict(isOnlyFence);
+                String remedy = store.termDialect().map(dialect -> dialect.explainConflict(options.stateTable(), isOnlyFence)).orElse(null);
                 yield TransactionFailure.conflict(
                         remedy == null ? failure : new StateStoreException(failure.getMessage() + ". " + remedy, cause));
             }
@@ -198,7 +197,10 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     @Override
     public void ended(Connection connection) {
         try {
-            table.dialect().clearIdleLimit(connection);
+            Dialect dialect = store.dialect();
+            if (dialect.matchesDriverOf(connection)) {
+                dialect.clearIdleLimit(connection);
+            }
         } catch (SQLException e) {
             LOG.debug("A connection could not be set back to what it was; it may be broken", e);
         }

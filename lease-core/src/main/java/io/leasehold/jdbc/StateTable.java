@@ -25,24 +25,19 @@ final class StateTable {
         this.identity = new TableIdentity(sessions, options.stateTable());
     }
 
-    /** As {@link SessionExecutor#dialect}, until the first term has adapted it. */
-    Dialect dialect() throws SQLException {
+    /**
+     * Adapts the dialect for a term that is about to open.
+     *
+     * @param mayReuse whether what an earlier term has found is good enough
+     */
+    Dialect adapt(Session session, Dialect dialect, boolean mayReuse) throws SQLException {
         Dialect known = adapted;
-        return known == null ? sessions.dialect() : known;
-    }
-
-    boolean isAdapted() {
-        return adapted != null;
-    }
-
-    void adapt(Session session, Dialect dialect) throws SQLException {
-        adapted = dialect.adaptTo(session, options.stateTable());
-    }
-
-    @Nullable
-    String explainConflict(boolean isOnlyFence) {
-        Dialect known = adapted;
-        return known == null ? null : known.explainConflict(options.stateTable(), isOnlyFence);
+        if (known == null || !mayReuse) {
+            identity.lookUp(session, dialect);
+            known = dialect.adaptTo(session, options.stateTable());
+            adapted = known;
+        }
+        return known;
     }
 
     long sizeLimit() {

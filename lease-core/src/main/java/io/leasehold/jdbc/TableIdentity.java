@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import io.leasehold.internal.sql.Dialect;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -13,6 +15,8 @@ import java.util.Optional;
  * Thread-safe.
  */
 final class TableIdentity {
+    private static final Logger LOG = LoggerFactory.getLogger(TableIdentity.class);
+
     private final SessionExecutor sessions;
     private final String qualifiedTable;
     private final String schema;
@@ -38,19 +42,40 @@ final class TableIdentity {
         return other.isPresent() && isOwn(query, other);
     }
 
+    /** Saves the first transaction a call on another connection, which a small pool may not have. */
+    void lookUp(Session session, Dialect dialect) throws SQLException {
+        String query = dialect.tableIdentity();
+        if (query != null) {
+            own = read(query, session.connection());
+        }
+    }
+
     /**
      * Whether there is proof that the connection doesn't reach the state. In case of doubt, its transaction has to try the
-     * fence, and fails if it was wrong. That applies if the lease's own connection doesn't find the table either. It also
-     * applies to a copy of the state, because that may be a former primary, which must not take rows without their checkpoint.
+     * fence, and fails if it was wrong. That applies if the lease's own connection doesn't find the table either, and if only a
+     * privilege is missing. It also applies to a copy of the state. That may be on a former primary, which must not take rows
+     * without their checkpoint.
      */
     boolean leadsElsewhere(Connection connection, String state) throws SQLException {
         Dialect dialect = sessions.dialect();
         String query = dialect.tableIdentity();
-        if (query == null) {
+        String presumed = dialect.presumedIdentity();
+        if (query == null || presumed == null) {
             return false;
         }
-        Optional<String> other = dialect.matchesDriverOf(connection) ? read(query, connection) : Optional.empty();
-        return !isOwn(query, other) && own.isPresent() && (other.isEmpty() || !hasRow(connection, state));
+        Optional<String> other;
+        try {
+            if (!dialect.matchesDriverOf(connection)) {
+                return true;
+            }
+            other = read(presumed, connection);
+        } catch (SQLException e) {
+            LOG.debug("A transaction's connection has failed; its fence will report that", e);
+            return false;
+        }
+        return !isOwn(query, other)
+                && own.isPresent()
+                && (other.isEmpty() || read(query, connection).isEmpty() || !hasRow(connection, state));
     }
 
     private boolean isOwn(String query, Optional<String> other) throws SQLException {

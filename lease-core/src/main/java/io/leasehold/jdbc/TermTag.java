@@ -41,7 +41,9 @@ final class TermTag {
     }
 
     void removeFrom(Connection connection) throws SQLException {
-        dialect.untag(connection, key);
+        if (dialect.matchesDriverOf(connection)) {
+            dialect.untag(connection, key);
+        }
     }
 
     /** Closes the connections that have the tag. Only a transient failure is thrown, so that the takeover is retried. */

@@ -142,10 +142,11 @@ public abstract class ConditionalStateStore implements StateStore {
 
         /**
          * Whether there is proof that a connection of the state's own data source doesn't reach the state, as with a database for
-         * each tenant. Its transaction can't include the state then. May send a statement, and doesn't throw.
+         * each tenant. Its transaction can't include the state then. May send statements.
          *
          * @param connection the transaction's connection
          * @return false in case of doubt
+         * @throws StateStoreException if the state's own database doesn't answer
          */
         default boolean leadsElsewhere(Connection connection) {
             return false;

@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 import java.time.Duration;
@@ -32,11 +34,13 @@ class SnapshotIsolationTest {
     /** The least that a successor of any release does: no advisory lock, and no {@code for update}. */
     private final String plainTakeover = "update " + table + " set epoch = epoch + 1, holder = 'old release'";
 
+    private @Nullable JdbcStores stores;
+
     private StateStore create(TestDatabase database) throws SQLException {
         database.execute(database.statements(table + "_leases", table));
-        return new JdbcStores(
-                        database.pool(), new JdbcStores.Options("lease", table, TestDatabase.PATIENT.timeout(), false))
-                .state("orders");
+        stores = new JdbcStores(
+                database.pool(), new JdbcStores.Options("lease", table, TestDatabase.PATIENT.timeout(), false));
+        return stores.state("orders");
     }
 
     private Connection withSnapshot(TestDatabase database, int isolation) throws SQLException {
@@ -126,6 +130,19 @@ class SnapshotIsolationTest {
             POSTGRES.execute(plainTakeover);
 
             assertThatThrownBy(() -> leader.join(after, LIMIT, null)).isInstanceOf(StateFenceException.class);
+        }
+    }
+
+    @Test
+    void anIndexThatAnotherLeaseFindsAfterTheTakeoverDoesNotHideIt() throws Exception {
+        StateStore states = create(POSTGRES);
+        dropIndex();
+        StateSession leader = states.open(1, "a", "lease");
+        try (Connection transaction = withSnapshot(POSTGRES, TRANSACTION_REPEATABLE_READ)) {
+            POSTGRES.execute(plainTakeover, "create unique index on " + table + " (name, epoch)");
+            Objects.requireNonNull(stores).state("invoices").open(1, "a", "lease");
+
+            assertThatThrownBy(() -> leader.join(transaction, LIMIT, null)).isInstanceOf(StateFenceException.class);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.state.StateSession;
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.state.StateStore;
@@ -19,6 +21,26 @@ class TableIdentityTest {
         return new JdbcStores(
                         database.pool(), new JdbcStores.Options("lease", table, TestDatabase.PATIENT.timeout(), false))
                 .state("orders");
+    }
+
+    private static StateSession newTerm(TestDatabase database) {
+        return new JdbcStores(database.pool(), TestDatabase.PATIENT)
+                .state(TestDatabase.newName())
+                .open(1, "a", "lease");
+    }
+
+    /** On PostgreSQL, a statement of MariaDB would abort the transaction. */
+    @Test
+    void aTransactionOnAnotherProductGetsNoStatement() throws Exception {
+        StateSession term = newTerm(TestDatabase.MARIADB);
+        try (Connection transaction = TestDatabase.POSTGRESQL.begin();
+                Statement statement = transaction.createStatement()) {
+            term.tag(transaction);
+            assertThat(term.leadsElsewhere(transaction)).isTrue();
+            term.restore(transaction);
+
+            assertThat(statement.execute("select 1")).isTrue();
+        }
     }
 
     @ParameterizedTest
@@ -54,7 +76,9 @@ class TableIdentityTest {
         database.execute("create user " + schema, "grant select on lease_state to " + schema);
         try (Connection connection = DriverManager.getConnection(database.url(), schema, "")) {
             assertThat(states(database, "lease_state").isReachedBy(connection)).isFalse();
-
+            assertThat(newTerm(database).leadsElsewhere(connection))
+                    .as("a missing privilege fails the fence, and doesn't turn it off")
+                    .isFalse();
             database.execute("grant update on lease_state to " + schema);
 
             assertThat(states(database, "lease_state").isReachedBy(connection)).isTrue();

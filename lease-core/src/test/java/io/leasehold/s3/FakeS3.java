@@ -50,7 +50,9 @@ public final class FakeS3 implements AutoCloseable {
         /** Ceph: the ETag has quotes, but If-Match must have none. */
         WANTS_BARE_ETAGS,
         /** A directory bucket lists only prefixes that end in a slash, and not in ascending order. */
-        LISTS_DIRECTORIES
+        LISTS_DIRECTORIES,
+        /** A policy with a condition on {@code s3:prefix} that allows only the names of one lease. */
+        DENIES_DIRECTORIES
     }
 
     private record Stored(String text, String etag) {}
@@ -242,6 +244,9 @@ public final class FakeS3 implements AutoCloseable {
                 .forEach(pair -> query.put(pair[0], pair[1]));
         String prefix = query.getOrDefault("prefix", "");
         String after = query.get("continuation-token");
+        if (quirks.contains(Quirk.DENIES_DIRECTORIES) && prefix.endsWith("/")) {
+            return Reply.error(403, "AccessDenied");
+        }
         boolean directories = quirks.contains(Quirk.LISTS_DIRECTORIES);
         if (directories && !prefix.isEmpty() && !prefix.endsWith("/")) {
             return Reply.error(400, "InvalidRequest");

@@ -1,5 +1,6 @@
 package io.leasehold.s3;
 
+import org.junit.jupiter.params.provider.EnumSource;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.released;
 import static io.leasehold.store.LeaseRecords.renewed;
@@ -132,9 +133,10 @@ class S3RequestsTest {
         assertThat(stores.lease("outbox-0").highestMember()).hasValue(3 * FakeS3.PAGE);
     }
 
-    @Test
-    void aDirectoryBucketIsListed() throws Exception {
-        server.have(FakeS3.Quirk.LISTS_DIRECTORIES);
+    @ParameterizedTest
+    @EnumSource(names = {"LISTS_DIRECTORIES", "DENIES_DIRECTORIES"})
+    void theMembersAreListedWithAPrefixThatTheBucketAllows(FakeS3.Quirk quirk) throws Exception {
+        server.have(quirk);
         for (String name : List.of("inbox-30", "outbox-0", "outbox-12", "outbox-2", "outbox-9", "outboxes-40")) {
             server.put("leases/" + name, "{}");
         }

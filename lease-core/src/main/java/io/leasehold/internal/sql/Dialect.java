@@ -181,6 +181,11 @@ public abstract class Dialect {
         return null;
     }
 
+    /** Like {@link #tableIdentity}, but ignores the privileges. It may also take the table for granted, to be faster. */
+    public @Nullable String presumedIdentity() {
+        return tableIdentity();
+    }
+
     /** Marks a transaction with a named lock that no session waits for. */
     public void tag(Connection transaction, long key) throws SQLException {}
 

@@ -155,6 +155,14 @@ class MysqlDialect extends Dialect {
     }
 
     @Override
+    public String presumedIdentity() {
+        return """
+                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, coalesce(nullif(in_schema, ''), database()))
+                from (select ? as of_table, ? as in_schema) as given
+                """;
+    }
+
+    @Override
     public void tag(Connection transaction, long key) throws SQLException {
         execute(transaction, "select get_lock(" + lockName("connection_id()") + ", 0)", key);
     }

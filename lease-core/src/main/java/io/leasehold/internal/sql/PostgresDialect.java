@@ -250,12 +250,16 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public String tableIdentity() {
+        return presumedIdentity() + "and has_schema_privilege(n.oid, 'usage')"
+                + " and has_table_privilege(c.oid, 'select') and has_table_privilege(c.oid, 'update')";
+    }
+
+    @Override
+    public String presumedIdentity() {
         return """
                 select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), c.oid)
                 from pg_class c join pg_namespace n on n.oid = c.relnamespace
                 where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid))
-                and has_schema_privilege(n.oid, 'usage')
-                and has_table_privilege(c.oid, 'select') and has_table_privilege(c.oid, 'update')
                 """;
     }
 
