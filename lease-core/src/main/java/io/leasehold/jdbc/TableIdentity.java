@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.SqlFailure;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import io.leasehold.internal.sql.Dialect;
@@ -22,6 +23,7 @@ final class TableIdentity {
     private final String schema;
     private final String table;
     private volatile Optional<String> own = Optional.empty();
+    private volatile boolean identifiable;
 
     TableIdentity(SessionExecutor sessions, String qualifiedTable) {
         int dot = qualifiedTable.indexOf('.');
@@ -42,12 +44,19 @@ final class TableIdentity {
         return other.isPresent() && isOwn(query, other);
     }
 
-    /** Saves the first transaction a call on another connection, which a small pool may not have. */
+    /** To be called before a term opens. A server may hide its catalog, and that must not keep the term from beginning. */
     void lookUp(Session session, Dialect dialect) throws SQLException {
         String query = dialect.tableIdentity();
-        if (query != null) {
-            own = read(query, session.connection());
+        try {
+            own = query == null ? Optional.empty() : read(query, session.connection());
+        } catch (SQLException e) {
+            if (SqlFailure.showsNoValue(e)) {
+                throw e;
+            }
+            LOG.debug("The state table can't be identified", e);
+            own = Optional.empty();
         }
+        identifiable = own.isPresent();
     }
 
     /**
@@ -60,7 +69,7 @@ final class TableIdentity {
         Dialect dialect = sessions.dialect();
         String query = dialect.tableIdentity();
         String presumed = dialect.presumedIdentity();
-        if (query == null || presumed == null) {
+        if (!identifiable || query == null || presumed == null) {
             return false;
         }
         Optional<String> other;

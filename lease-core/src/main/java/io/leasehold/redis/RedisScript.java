@@ -75,7 +75,9 @@ record RedisScript(String text, String digest) {
             for _, command in ipairs(ARGV) do
               local reply = idle[command] and redis.pcall(command, KEYS[1], unpack(idle[command]))
               local failure = type(reply) == 'table' and reply.err or ''
-              if failure:find('[Uu]nknown') or failure:find("can't run") then
+              if failure:find("can't run") then
+                return 0
+              elseif failure:find('[Uu]nknown') then
                 return redis.error_reply('ERR the server refuses the command ' .. command
                   .. '. Enable it, and allow it for this user')
               end

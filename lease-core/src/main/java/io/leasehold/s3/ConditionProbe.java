@@ -25,12 +25,12 @@ final class ConditionProbe {
     private static final String WRONG_ETAG = "\"" + "0".repeat(32) + "\"";
     private static final int REPLACE_ATTEMPTS = 8;
 
-    /** Only a defective server creates it. The name is fixed, so that restarts don't add objects. */
-    private static final String MISSING = "probes/missing-object";
-
     private final S3Requests requests;
     private final Duration timeout;
     private final String spare = "probes/" + ThreadLocalRandom.current().nextInt(SPARES);
+    /** Only a defective server creates it. There are few such names, so that restarts don't keep adding objects. */
+    private final String missing = spare.replace("/", "/missing-");
+
     private final Lock running = new ReentrantLock();
     private volatile boolean bare;
     private volatile boolean passed;
@@ -82,7 +82,7 @@ final class ConditionProbe {
 
     private @Nullable String findDefect() throws IOException, InterruptedException {
         // A read comes first, because some servers create a missing bucket on a write. It also needs s3:ListBucket.
-        if (requests.get(MISSING) != null) {
+        if (requests.get(missing) != null) {
             return createdMissing();
         }
         boolean created = accepts(spare, null);
@@ -95,11 +95,11 @@ final class ConditionProbe {
         if (accepts(spare, ifMatch(WRONG_ETAG))) {
             return "it replaced an object although If-Match named another ETag";
         }
-        return accepts(MISSING, etag) ? createdMissing() : null;
+        return accepts(missing, etag) ? createdMissing() : null;
     }
 
     private String createdMissing() {
-        return "it created the missing object " + requests.location(MISSING)
+        return "it created the missing object " + requests.location(missing)
                 + " in spite of If-Match (delete that object once the server is fixed)";
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.jdbc;
 
+import java.time.Duration;
+import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.state.StateSession;
 import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,6 +29,29 @@ class TableIdentityTest {
         return new JdbcStores(database.pool(), TestDatabase.PATIENT)
                 .state(TestDatabase.newName())
                 .open(1, "a", "lease");
+    }
+
+    @Test
+    void aUserWhoMayNotReadTheCatalogLeadsAndIsFenced() throws Exception {
+        TestDatabase server = TestDatabase.POSTGRESQL;
+        server.execute("create user " + schema, "create database " + schema);
+        String url = server.url().replaceFirst("/postgres$", "/" + schema);
+        try (Connection admin = DriverManager.getConnection(url, server.user(), "");
+                Statement statement = admin.createStatement()) {
+            statement.execute(String.join(";", server.statements("lease", "lease_state")));
+            statement.execute("grant all on lease_state to " + schema + "; revoke select on pg_class from public");
+        }
+        try (HikariDataSource pool = server.newPool(config -> {
+                    config.setJdbcUrl(url);
+                    config.setUsername(schema);
+                    config.setAutoCommit(false);
+                });
+                Connection transaction = pool.getConnection()) {
+            StateSession term = new JdbcStores(pool, TestDatabase.PATIENT).state("orders").open(1, "a", "lease");
+
+            assertThat(term.leadsElsewhere(transaction)).isFalse();
+            assertThat(term.join(transaction, Duration.ofHours(1), null)).isNotNull();
+        }
     }
 
     /** On PostgreSQL, a statement of MariaDB would abort the transaction. */

@@ -46,6 +46,8 @@ final class Claimant {
     private final String name;
     private final FailureCauses openFailures = new FailureCauses();
 
+    private boolean warnedOfUnconfirmed;
+
     /** How long a claim is valid. It isn't renewed before its state is open. */
     private final long validNs;
 
@@ -142,7 +144,10 @@ final class Claimant {
         } finally {
             scope.close();
         }
-        if (outcome == WriteOutcome.UNVERIFIED) {
+        if (outcome == WriteOutcome.CONFIRMED) {
+            warnedOfUnconfirmed = false;
+        } else if (outcome == WriteOutcome.UNVERIFIED && !warnedOfUnconfirmed) {
+            warnedOfUnconfirmed = true;
             LOG.warn(
                     "Lease {}: the claim of epoch {} could not be confirmed by a read of {}; retrying",
                     name,

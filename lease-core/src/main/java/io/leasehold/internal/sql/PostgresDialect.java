@@ -96,7 +96,15 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {
-        return new PostgresDialect(session.value(findEpochKey(stateTable)));
+        try {
+            return new PostgresDialect(session.value(findEpochKey(stateTable)));
+        } catch (SQLException e) {
+            if (SqlFailure.showsNoValue(e)) {
+                throw e;
+            }
+            LOG.debug("The indexes of the table {} can't be read", stateTable, e);
+            return new PostgresDialect();
+        }
     }
 
     private static String findEpochKey(String stateTable) {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import java.time.Duration;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.spring.internal.FencingFindings;
 import io.leasehold.spring.internal.TestSlice;
@@ -22,32 +23,45 @@ import org.slf4j.event.Level;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.transaction.TransactionManager;
 
-/** Checks whether the application's transactions will be fenced. Creates no lazy manager or template. */
+/** Checks whether the application's transactions will be fenced. */
 final class FencingCheck implements FencingFindings {
     private static final Logger LOG = LoggerFactory.getLogger(FencingCheck.class);
+
+    /** How long an answer of the database may delay the start. */
+    static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Longer, because a timeout can hide a failure. */
+    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);
 
     /** A finding, and its level in the startup log. */
     private record Line(Finding finding, Level level) {}
 
     private final Fencing fencing;
     private final ConfigurableListableBeanFactory beans;
+    private final Duration startupTimeout;
 
     /** Null until the first check, and without Spring Data MongoDB. */
     private volatile @Nullable UnjoinedTemplates templates;
 
-    FencingCheck(Fencing fencing, ConfigurableListableBeanFactory beans) {
+    FencingCheck(Fencing fencing, ConfigurableListableBeanFactory beans, Duration startupTimeout) {
+        this.startupTimeout = startupTimeout;
         this.fencing = fencing;
         this.beans = beans;
     }
 
+    /** Creates the lazy managers and templates. */
     @Override
     public List<Finding> find() {
-        return check().stream().map(Line::finding).toList();
+        Singletons.createLazy(TransactionManager.class, beans);
+        if (MongoSessions.IS_AVAILABLE) {
+            UnjoinedTemplates.createLazy(beans);
+        }
+        return check(COMMAND_TIMEOUT).stream().map(Line::finding).toList();
     }
 
-    /** To be called once all singletons exist. */
+    /** To be called once all singletons exist. Creates no bean that is lazy. */
     void log() {
-        check().forEach(line -> LOG.atLevel(line.level()).log(line.finding().text()));
+        check(startupTimeout).forEach(line -> LOG.atLevel(line.level()).log(line.finding().text()));
     }
 
     /** Checks a lazy template, or the templates that have waited for a lazy manager. */
@@ -59,7 +73,7 @@ final class FencingCheck implements FencingFindings {
         Runnable warn = () -> findUnjoined(watched).forEach(finding -> LOG.warn(finding.text()));
         try {
             // On this thread, the trial transaction could count as work of the leader.
-            BoundedCall.run(Executors.callable(warn, true), ManagerCheck.TIMEOUT, call -> {});
+            BoundedCall.run(Executors.callable(warn, true), startupTimeout, call -> {});
         } catch (ExecutionException | TimeoutException e) {
             LOG.debug("Can't tell yet whether the templates join transactions", e);
         } catch (InterruptedException e) {
@@ -67,7 +81,7 @@ final class FencingCheck implements FencingFindings {
         }
     }
 
-    private List<Line> check() {
+    private List<Line> check(Duration timeout) {
         Singletons<TransactionManager> managers = Singletons.of(TransactionManager.class, beans);
         List<StateStore> stores = managers.isEmpty() ? List.of() : storeOfEachDatabase();
         Optional<Finding> annotation = checkAnnotations(!managers.isEmpty());
@@ -75,16 +89,19 @@ final class FencingCheck implements FencingFindings {
 
         List<Line> lines = new ArrayList<>();
         for (Named<TransactionManager> manager : managers.existing()) {
-            ManagerCheck check = new ManagerCheck(fencing, stores);
+            ManagerCheck check = new ManagerCheck(fencing, stores, timeout);
             annotation.ifPresent(finding -> check.record(NotFenced.NOT_INTERCEPTED));
             if (!unjoined.isEmpty() && MongoSessions.isManager(manager.bean())) {
                 check.record(NotFenced.UNJOINED_TEMPLATE);
+            }
+            if (MongoSessions.isManager(manager.bean()) && templates != null && templates.areWaiting()) {
+                check.postpone("the templates are checked only when the lazy transaction managers exist");
             }
             Finding finding = check.run(manager.name(), manager.bean());
             lines.add(new Line(finding, finding.result() == Result.FAIL ? Level.WARN : Level.INFO));
         }
         for (String name : managers.lazy()) {
-            lines.add(new Line(new ManagerCheck(fencing, stores).run(name, null), Level.INFO));
+            lines.add(new Line(new ManagerCheck(fencing, stores, timeout).run(name, null), Level.INFO));
         }
         Stream.concat(annotation.stream(), unjoined.stream())
                 .forEach(finding -> lines.add(new Line(finding, Level.WARN)));

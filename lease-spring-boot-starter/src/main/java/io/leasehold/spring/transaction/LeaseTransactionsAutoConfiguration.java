@@ -42,7 +42,7 @@ final class LeaseTransactionsAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     FencingCheck leaseFencingCheck(Fencing fencing, ConfigurableListableBeanFactory beans) {
-        return new FencingCheck(fencing, beans);
+        return new FencingCheck(fencing, beans, FencingCheck.STARTUP_TIMEOUT);
     }
 
     @Bean

@@ -27,19 +27,21 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** One check of whether a transaction manager's transactions are fenced. It also updates the status in {@link Fencing}. */
 final class ManagerCheck {
-    static final Duration TIMEOUT = Duration.ofSeconds(5);
+    
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagerCheck.class);
 
     private final Fencing fencing;
     private final List<StateStore> stores;
+    private final Duration timeout;
     private final Verdict verdict = new Verdict();
 
     /** Why a part of the check has no result. */
     private @Nullable String obstacle;
 
     /** @param stores one for each database */
-    ManagerCheck(Fencing fencing, List<StateStore> stores) {
+    ManagerCheck(Fencing fencing, List<StateStore> stores, Duration timeout) {
+        this.timeout = timeout;
         this.fencing = fencing;
         this.stores = stores;
     }
@@ -48,6 +50,11 @@ final class ManagerCheck {
     void record(@Nullable NotFenced reason) {
         verdict.record(reason);
         fencing.record(reason);
+    }
+
+    /** Keeps the result from being plainly "fenced". */
+    void postpone(String because) {
+        obstacle = because;
     }
 
     /** @param manager null if it is lazy */
@@ -136,7 +143,7 @@ final class ManagerCheck {
     /** If the database doesn't answer, the application starts all the same. A late answer still updates the status. */
     private void ask(Runnable question) {
         try {
-            BoundedCall.run(Executors.callable(question, true), TIMEOUT, call -> {});
+            BoundedCall.run(Executors.callable(question, true), timeout, call -> {});
         } catch (TimeoutException e) {
             obstacle = "the database doesn't answer";
         } catch (ExecutionException e) {

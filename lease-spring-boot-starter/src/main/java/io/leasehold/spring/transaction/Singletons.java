@@ -33,6 +33,10 @@ record Singletons<T>(List<Named<T>> existing, List<String> lazy) {
         return new Singletons<>(existing, lazy);
     }
 
+    static void createLazy(Class<?> type, BeanFactory beans) {
+        of(type, beans).lazy().stream().filter(beans::isSingleton).forEach(beans::getBean);
+    }
+
     boolean isEmpty() {
         return existing.isEmpty() && lazy.isEmpty();
     }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import org.jspecify.annotations.Nullable;
 import com.mongodb.client.MongoDatabase;
 import io.leasehold.spring.transaction.Singletons.Named;
 import io.leasehold.state.StateStore;
@@ -41,8 +42,24 @@ final class UnjoinedTemplates {
     UnjoinedTemplates(BeanFactory beans, Singletons<TransactionManager> managers, List<StateStore> stores) {
         this.stores = stores;
         this.lazyManagers = new HashSet<>(managers.lazy());
+        lazyManagers.removeIf(name -> !mayBeForMongo(beans.getType(name, false)));
         managers.existing().forEach(manager -> addManager(manager.bean()));
         Singletons.of(MongoOperations.class, beans).existing().forEach(template -> add(template.name(), template.bean()));
+    }
+
+    private static boolean mayBeForMongo(@Nullable Class<?> manager) {
+        return manager == null
+                || manager.isAssignableFrom(MongoTransactionManager.class)
+                || MongoTransactionManager.class.isAssignableFrom(manager);
+    }
+
+    static void createLazy(BeanFactory beans) {
+        Singletons.createLazy(MongoOperations.class, beans);
+    }
+
+    /** Whether a template can't be checked yet. */
+    synchronized boolean areWaiting() {
+        return !unchecked.isEmpty();
     }
 
     private void addManager(Object manager) {

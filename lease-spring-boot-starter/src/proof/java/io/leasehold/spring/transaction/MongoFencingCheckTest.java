@@ -1,5 +1,7 @@
 package io.leasehold.spring.transaction;
 
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.beans.factory.config.BeanDefinitionCustomizer;
 import static io.leasehold.spring.transaction.MongoOrders.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,6 +39,7 @@ class MongoFencingCheckTest {
     private static final String LINE = "Transactions of the leader: ";
     private static final String FENCED = LINE + "fenced";
     private static final String UNJOINED = "' doesn't join";
+    private static final BeanDefinitionCustomizer LAZY = bean -> bean.setLazyInit(true);
 
     @Configuration(proxyBeanMethods = false)
     static class Templates {
@@ -186,6 +189,29 @@ class MongoFencingCheckTest {
                     assertThat(log).containsOnlyOnce(UNJOINED).contains("'late" + UNJOINED);
                     assertThat(leader.health()).startsWith("partly fenced");
                 });
+    }
+
+    @Test
+    void aLazyManagerOfAnotherKindHidesNoTemplate(CapturedOutput log) {
+        with(Templates.class)
+                .withBean("jdbc", DataSourceTransactionManager.class, DataSourceTransactionManager::new, LAZY)
+                .run(context -> assertThat(log).contains("'onClient" + UNJOINED).doesNotContain(FENCED));
+    }
+
+    @Test
+    void aLazyManagerThatMayOwnATemplatePostponesTheVerdict(CapturedOutput log) {
+        with(Templates.class)
+                .withBean("second", MongoTransactionManager.class, MongoTransactionManager::new, LAZY)
+                .run(context -> assertThat(log).contains("the templates are checked only when").doesNotContain(FENCED));
+    }
+
+    @Test
+    void theCheckCreatesLazyManagersAndTemplates() {
+        ApplicationContextRunner lazy = with(LazyTemplate.class)
+                .withInitializer(context ->
+                        context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()));
+
+        assertThat(CheckOutput.of(lazy)).contains("'late" + UNJOINED, LINE + "partly fenced");
     }
 
     @Test

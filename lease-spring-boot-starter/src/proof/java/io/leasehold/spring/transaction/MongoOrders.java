@@ -54,6 +54,7 @@ record MongoOrders(MongoTemplate mongo) {
                         DataMongoAutoConfiguration.class,
                         TransactionAutoConfiguration.class))
                 .withConfiguration(StarterAutoConfigurations.all())
+                .withUserConfiguration(PatientFencingCheck.class)
                 .withPropertyValues(database)
                 .withPropertyValues("lease.name=orders", "lease.ttl=1h");
     }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.manual;
 
+import io.leasehold.spring.transaction.PatientFencingCheck;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -27,7 +28,7 @@ class OrderReaderTest {
                     OrderFeed.class,
                     () -> last ->
                             feed.stream().filter(order -> order.number() > last).toList())
-            .withUserConfiguration(OrderReader.class);
+            .withUserConfiguration(OrderReader.class, PatientFencingCheck.class);
 
     @Test
     void onlyTheLeaderReadsAndTheNextOneContinuesAtTheCheckpoint(CapturedOutput output) {

@@ -44,6 +44,7 @@ record OrderApplication(ApplicationContext context) {
                         DataSourceTransactionManagerAutoConfiguration.class,
                         TransactionAutoConfiguration.class))
                 .withConfiguration(StarterAutoConfigurations.all())
+                .withUserConfiguration(PatientFencingCheck.class)
                 .withBean(Job.class)
                 .withPropertyValues(
                         "lease.name=orders",
