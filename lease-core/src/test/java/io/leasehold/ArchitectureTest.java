@@ -64,7 +64,8 @@ class ArchitectureTest {
         "io.leasehold.mongodb.."
     };
     private static final String[] STORES = Stream.concat(
-                    Stream.of(STORE, STATE, "io.leasehold.versioned..", "io.leasehold.internal.sql.."), Stream.of(BACK_ENDS))
+                    Stream.of(STORE, STATE, "io.leasehold.versioned..", "io.leasehold.internal.sql.."),
+                    Stream.of(BACK_ENDS))
             .toArray(String[]::new);
 
     @ArchTest

@@ -1,10 +1,10 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.sql.Dialect;
-import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStore;
@@ -197,9 +197,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
         } else {
             new TermTag(adapted, name, expected).abortTransactions(session);
             opened = adapted.asSuccessor(
-                    session,
-                    sql -> sessions.call(other -> other.execute(sql)),
-                    () -> update(session, expected, next));
+                    session, sql -> sessions.call(other -> other.execute(sql)), () -> update(session, expected, next));
         }
         if (opened) {
             termDialect = adapted;
@@ -227,8 +225,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     }
 
     private boolean update(Session session, StateRecord expected, StateRecord next) throws SQLException {
-        try (PreparedStatement statement =
-                session.prepare(dialect().updateAlone(update(expected.sameTerm(next))))) {
+        try (PreparedStatement statement = session.prepare(dialect().updateAlone(update(expected.sameTerm(next))))) {
             bindUpdate(statement, expected, next);
             return session.write(statement);
         }

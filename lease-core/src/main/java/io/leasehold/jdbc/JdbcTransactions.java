@@ -21,10 +21,9 @@ import org.slf4j.LoggerFactory;
 final class JdbcTransactions implements ConditionalStateStore.Database {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcTransactions.class);
 
-
     private final JdbcStateStore store;
     private final DataSource dataSource;
-    
+
     private final String name;
     private final JdbcStores.Options options;
     private final StateTable table;
@@ -32,7 +31,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     JdbcTransactions(JdbcStateStore store, StateTable table, String name) {
         this.store = store;
         this.dataSource = table.dataSource;
-        
+
         this.name = name;
         this.options = table.options;
         this.table = table;
@@ -156,9 +155,13 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
         return switch (SqlFailure.of(cause)) {
             case ABORTED -> TransactionFailure.aborted(failure);
             case CONFLICT -> {
-                String remedy = store.termDialect().map(dialect -> dialect.explainConflict(options.stateTable(), isOnlyFence)).orElse(null);
+                String remedy = store.termDialect()
+                        .map(dialect -> dialect.explainConflict(options.stateTable(), isOnlyFence))
+                        .orElse(null);
                 yield TransactionFailure.conflict(
-                        remedy == null ? failure : new StateStoreException(failure.getMessage() + ". " + remedy, cause));
+                        remedy == null
+                                ? failure
+                                : new StateStoreException(failure.getMessage() + ". " + remedy, cause));
             }
             default -> failure;
         };

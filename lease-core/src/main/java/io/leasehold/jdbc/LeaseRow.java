@@ -1,8 +1,8 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
+import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.store.LeaseRecord;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

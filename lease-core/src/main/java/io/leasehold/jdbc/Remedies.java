@@ -1,10 +1,10 @@
 package io.leasehold.jdbc;
 
-import java.util.function.BooleanSupplier;
-import java.sql.SQLException;
-import org.jspecify.annotations.Nullable;
 import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.store.UnsuitableStoreException;
+import java.sql.SQLException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** What to do about a failure of the database. An application that waits says it, and so does one that doesn't start. */
 @SuppressWarnings("deprecation")
@@ -54,18 +54,20 @@ final class Remedies {
             case OTHER_COLUMNS ->
                 isFormat1.getAsBoolean()
                         ? Format1Table.remedy(table)
-                        : "The table " + table + " has other columns than Leasehold needs. If it belongs to your application,"
+                        : "The table " + table
+                                + " has other columns than Leasehold needs. If it belongs to your application,"
                                 + " choose another name with " + property + ", or without Spring in JdbcStores.Options."
                                 + " Otherwise compare it with the script io/leasehold/jdbc/schema-<database>.sql of the"
                                 + " library's jar.";
             case DENIED ->
                 "The database user lacks a permission on table " + table + ". Grant it select, insert and update.";
             case LOGIN_REFUSED ->
-                "The database refuses the login (" + SqlFailure.code(failure) + "). Check the user and the password of the"
+                "The database refuses the login (" + SqlFailure.code(failure)
+                        + "). Check the user and the password of the"
                         + " data source, and whether that user may connect from this host.";
             case NO_DATABASE ->
-                "The server has no such database (" + SqlFailure.code(failure) + "). Create it, or correct the data source's"
-                        + " URL or the schema in " + property + ".";
+                "The server has no such database (" + SqlFailure.code(failure)
+                        + "). Create it, or correct the data source's" + " URL or the schema in " + property + ".";
             case READ_ONLY ->
                 "The database takes no writes at present: it is a replica, or was set to read-only. That says nothing"
                         + " about who holds the lease. Connect to the primary, or wait until it takes writes again.";

@@ -1,10 +1,9 @@
 package io.leasehold.jdbc;
 
-import java.util.Objects;
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.Dialects;
-import io.leasehold.internal.sql.SqlSession;
 import io.leasehold.internal.sql.Notices;
+import io.leasehold.internal.sql.SqlSession;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -13,6 +12,7 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,15 +1,15 @@
 package io.leasehold.jdbc;
 
-import java.util.Objects;
+import io.leasehold.internal.Workers;
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.Dialects;
 import io.leasehold.internal.sql.SqlFailure;
-import io.leasehold.internal.Workers;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientException;
 import java.sql.SQLTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -186,7 +186,9 @@ final class SessionExecutor {
     /** A pool keeps trying for longer than a call waits, and then wraps the driver's exception. */
     private String describeRefusal() {
         Throwable last = refusal;
-        return last == null ? "" : ". Its last attempt failed with " + Objects.requireNonNullElse(last.getCause(), last);
+        return last == null
+                ? ""
+                : ". Its last attempt failed with " + Objects.requireNonNullElse(last.getCause(), last);
     }
 
     private <T> T submitAndWait(SessionTask<T> task) throws TimeoutException, InterruptedException, ExecutionException {

@@ -1,9 +1,9 @@
 package io.leasehold.jdbc;
 
-import org.jspecify.annotations.Nullable;
 import io.leasehold.internal.sql.Dialect;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /** What all states of one {@link JdbcStores} share, so that the state of a partition costs little. Thread-safe. */
 final class StateTable {

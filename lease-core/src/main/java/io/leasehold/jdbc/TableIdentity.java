@@ -1,14 +1,14 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.sql.SqlFailure;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.SqlFailure;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Recognizes the state table on the connection of a transaction. URLs can't tell that: two may name one database, and one may

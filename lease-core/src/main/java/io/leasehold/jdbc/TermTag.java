@@ -17,7 +17,6 @@ import org.slf4j.LoggerFactory;
  */
 final class TermTag {
     private static final Logger LOG = LoggerFactory.getLogger(TermTag.class);
-    
 
     private final Dialect dialect;
     private final String lease;

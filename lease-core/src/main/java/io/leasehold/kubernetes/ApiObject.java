@@ -204,7 +204,8 @@ final class ApiObject<T extends HasMetadata> {
         try {
             return BoundedCall.run(request::get, api.limit(), call -> call.cancel(true));
         } catch (TimeoutException e) {
-            throw new LeaseStoreException(describe(verb) + " has no whole answer from " + address() + " within " + api.limit(), e);
+            throw new LeaseStoreException(
+                    describe(verb) + " has no whole answer from " + address() + " within " + api.limit(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LeaseStoreException(describe(verb) + " was interrupted", e);

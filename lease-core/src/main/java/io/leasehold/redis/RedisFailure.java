@@ -36,7 +36,8 @@ final class RedisFailure extends Exception {
         }
         StringBuilder found = new StringBuilder();
         for (Throwable at = cause; at != null; at = at.getCause()) {
-            String message = Objects.requireNonNullElse(at.getMessage(), at.getClass().getSimpleName());
+            String message =
+                    Objects.requireNonNullElse(at.getMessage(), at.getClass().getSimpleName());
             if (found.indexOf(message) < 0) {
                 found.append(found.isEmpty() ? "" : ": ").append(message);
             }

@@ -1,8 +1,8 @@
 package io.leasehold.s3;
 
-import java.net.HttpURLConnection;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

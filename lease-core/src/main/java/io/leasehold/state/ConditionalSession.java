@@ -1,6 +1,5 @@
 package io.leasehold.state;
 
-import java.util.function.Predicate;
 import io.leasehold.internal.sql.StateQueries;
 import io.leasehold.store.StateVersion;
 import java.sql.Connection;
@@ -10,6 +9,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -294,9 +294,10 @@ final class ConditionalSession implements StateSession, StateQueries {
         if (found != null) {
             requireTerm(found);
         }
-        return new StateStoreException("The state at " + store.location()
-                + " was deleted or set back. Its leader checks it with the next renewal; until then no transaction can"
-                + " include it. Otherwise the transaction began before the term, or its database has a copy of the state.");
+        return new StateStoreException(
+                "The state at " + store.location()
+                        + " was deleted or set back. Its leader checks it with the next renewal; until then no transaction can"
+                        + " include it. Otherwise the transaction began before the term, or its database has a copy of the state.");
     }
 
     /** Whether the record is the result of the write, or of later writes that built on it. */

@@ -23,7 +23,8 @@ final class Calls {
                 Thread.currentThread().interrupt();
             }
             String reason = e.getMessage() == null ? e.toString() : e.getMessage();
-            throw new LeaseStoreException("Can't " + action + " " + location + ": " + NetworkErrors.addTo(reason, e), e);
+            throw new LeaseStoreException(
+                    "Can't " + action + " " + location + ": " + NetworkErrors.addTo(reason, e), e);
         }
     }
 

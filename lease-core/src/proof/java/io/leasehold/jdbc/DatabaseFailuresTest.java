@@ -151,7 +151,8 @@ class DatabaseFailuresTest {
     @ParameterizedTest
     @ValueSource(strings = {"42P01", "42703", "42501"})
     void whatEndsTheStartDoesNotSayThatNoRestartIsNeeded(String state) {
-        assertThatThrownBy(() -> Remedies.forStates("lease_state").requireSuitable(new SQLException("refused", state), "the state"))
+        assertThatThrownBy(() -> Remedies.forStates("lease_state")
+                        .requireSuitable(new SQLException("refused", state), "the state"))
                 .isInstanceOf(LeaseConfigurationException.class)
                 .message()
                 .doesNotContain("restart");

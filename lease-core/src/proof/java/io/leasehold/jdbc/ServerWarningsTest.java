@@ -1,6 +1,5 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.sql.Dialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -10,6 +9,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
 import io.leasehold.file.LogCapture;
+import io.leasehold.internal.sql.Dialect;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;

@@ -1,16 +1,16 @@
 package io.leasehold.jdbc;
 
-import java.time.Duration;
-import com.zaxxer.hikari.HikariDataSource;
-import io.leasehold.state.StateSession;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
+import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -47,7 +47,8 @@ class TableIdentityTest {
                     config.setAutoCommit(false);
                 });
                 Connection transaction = pool.getConnection()) {
-            StateSession term = new JdbcStores(pool, TestDatabase.PATIENT).state("orders").open(1, "a", "lease");
+            StateSession term =
+                    new JdbcStores(pool, TestDatabase.PATIENT).state("orders").open(1, "a", "lease");
 
             assertThat(term.leadsElsewhere(transaction)).isFalse();
             assertThat(term.join(transaction, Duration.ofHours(1), null)).isNotNull();

@@ -45,9 +45,7 @@ class LastingErrorsTest {
 
     @Test
     void theCheckCoversTheLeasesBehindAGap() {
-        client.putObject(
-                request -> request.bucket(FakeS3.BUCKET).key("leases/feeds-3"),
-                RequestBody.fromString("{"));
+        client.putObject(request -> request.bucket(FakeS3.BUCKET).key("leases/feeds-3"), RequestBody.fromString("{"));
         assertThatThrownBy(partitions::check).hasMessageContainingAll("feeds-3", "damaged");
     }
 

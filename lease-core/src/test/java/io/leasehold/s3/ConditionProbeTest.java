@@ -122,9 +122,12 @@ class ConditionProbeTest {
         server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
         for (int start = 0; start <= ConditionProbe.SPARES; start++) {
             assertThatThrownBy(server.stores().lease("orders")::check)
-.isInstanceOf(LeaseConfigurationException.class).hasMessageContaining("delete");
+                    .isInstanceOf(LeaseConfigurationException.class)
+                    .hasMessageContaining("delete");
         }
-        assertThat(server.keys()).filteredOn(key -> !key.matches("probes/\\d+")).hasSizeBetween(1, ConditionProbe.SPARES);
+        assertThat(server.keys())
+                .filteredOn(key -> !key.matches("probes/\\d+"))
+                .hasSizeBetween(1, ConditionProbe.SPARES);
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.leasehold.s3;
 
-import org.junit.jupiter.params.provider.EnumSource;
 import static io.leasehold.store.LeaseRecords.claim;
 import static io.leasehold.store.LeaseRecords.released;
 import static io.leasehold.store.LeaseRecords.renewed;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;

@@ -1,15 +1,15 @@
 package io.leasehold.internal.sql;
 
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Set;
-import java.time.Duration;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -166,8 +166,7 @@ public abstract class Dialect {
     }
 
     /** Runs the update that opens an epoch. A database without an idle limit has to get rid of a frozen leader's lock here. */
-    public boolean asSuccessor(SqlSession session, SqlSession.Others others, Update update)
-            throws SQLException {
+    public boolean asSuccessor(SqlSession session, SqlSession.Others others, Update update) throws SQLException {
         return update.run();
     }
 

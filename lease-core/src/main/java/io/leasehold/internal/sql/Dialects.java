@@ -1,8 +1,8 @@
 package io.leasehold.internal.sql;
 
-import java.util.List;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The databases that Leasehold is tested with. */

@@ -1,12 +1,12 @@
 package io.leasehold.internal.sql;
 
+import io.leasehold.internal.Workers;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.sql.Connection;
-import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
-import io.leasehold.internal.Workers;
 
 /** H2. It has no shared row lock, no idle timeout and no named lock. */
 final class H2Dialect extends Dialect {
@@ -55,8 +55,7 @@ final class H2Dialect extends Dialect {
 
     /** If the update waits for the lock of an idle transaction, another session ends that one. That needs admin rights. */
     @Override
-    public boolean asSuccessor(SqlSession session, SqlSession.Others others, Update update)
-            throws SQLException {
+    public boolean asSuccessor(SqlSession session, SqlSession.Others others, Update update) throws SQLException {
         String sql = "select abort_session(blocker.session_id) from information_schema.sessions successor"
                 + " join information_schema.sessions blocker on blocker.session_id = successor.blocker_id"
                 + " where blocker.session_state = 'SLEEP' and successor.session_id = "

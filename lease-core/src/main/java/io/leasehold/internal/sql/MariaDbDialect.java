@@ -1,7 +1,7 @@
 package io.leasehold.internal.sql;
 
-import java.util.List;
 import java.sql.SQLException;
+import java.util.List;
 
 /** What MariaDB does differently from MySQL. */
 final class MariaDbDialect extends MysqlDialect {
@@ -38,7 +38,8 @@ final class MariaDbDialect extends MysqlDialect {
     public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {
         return new MariaDbDialect(
                 packetBytes(session),
-                !session.value("show variables like 'innodb_snapshot_isolation'").isEmpty());
+                !session.value("show variables like 'innodb_snapshot_isolation'")
+                        .isEmpty());
     }
 
     @Override

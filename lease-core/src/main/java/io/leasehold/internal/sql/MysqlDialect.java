@@ -1,14 +1,14 @@
 package io.leasehold.internal.sql;
 
-import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.function.UnaryOperator;
-import java.time.Duration;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** MySQL, through its own driver or MariaDB's. */

@@ -1,8 +1,8 @@
 package io.leasehold.internal.sql;
 
-import java.util.List;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 
 /** How a database notifies its sessions. */
 public interface Notices {

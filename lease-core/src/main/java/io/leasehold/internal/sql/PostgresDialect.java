@@ -1,20 +1,20 @@
 package io.leasehold.internal.sql;
 
-import java.util.List;
-import java.util.Set;
-import java.util.stream.Stream;
-import java.time.Duration;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransientException;
 import java.sql.SQLWarning;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
-import java.sql.SQLTransientException;
 
 /** PostgreSQL. Works without its driver on the class path. */
 final class PostgresDialect extends Dialect {
@@ -23,7 +23,8 @@ final class PostgresDialect extends Dialect {
     /** Lasts for the rest of the transaction. */
     private static final String IDLE_LIMIT =
             " and set_config('idle_in_transaction_session_timeout', ?, true) is not null";
-    // Transactions that share the lock of a row can keep a writer waiting for ever. So all queue for an advisory lock first.
+    // Transactions that share the lock of a row can keep a writer waiting for ever. So all queue for an advisory lock
+    // first.
     private static final String QUEUE_AS_READER =
             " and pg_advisory_xact_lock_shared(hashtextextended(name, tableoid::bigint)) is not null";
     private static final String QUEUE_AS_WRITER =

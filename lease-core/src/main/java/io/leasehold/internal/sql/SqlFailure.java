@@ -1,9 +1,9 @@
 package io.leasehold.internal.sql;
 
-import java.util.Set;
 import java.sql.SQLException;
-import java.sql.SQLTransientConnectionException;
 import java.sql.SQLNonTransientConnectionException;
+import java.sql.SQLTransientConnectionException;
+import java.util.Set;
 
 /** What a database's refusal means. */
 public enum SqlFailure {
@@ -23,8 +23,9 @@ public enum SqlFailure {
     POOLER,
     OTHER;
 
-    public static final String POOLER_ADVICE = "With PgBouncer in transaction mode, add prepareThreshold=0 to the JDBC URL,"
-            + " or set max_prepared_statements in PgBouncer 1.21 or later.";
+    public static final String POOLER_ADVICE =
+            "With PgBouncer in transaction mode, add prepareThreshold=0 to the JDBC URL,"
+                    + " or set max_prepared_statements in PgBouncer 1.21 or later.";
     /** The SQL state for a column that is not the one that is meant. */
     public static final String OTHER_COLUMN = "42703";
 

@@ -1,7 +1,7 @@
 package io.leasehold.internal.sql;
 
-import java.util.function.Predicate;
 import java.sql.Connection;
+import java.util.function.Predicate;
 
 /** The session of a state in a SQL database. */
 public interface StateQueries {

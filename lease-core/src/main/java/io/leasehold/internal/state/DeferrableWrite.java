@@ -1,17 +1,17 @@
 package io.leasehold.internal.state;
 
-import java.util.Map;
-import java.util.function.UnaryOperator;
-import java.time.Duration;
-import java.sql.Connection;
-import java.sql.SQLException;
-import org.jspecify.annotations.Nullable;
-import io.leasehold.internal.sql.StateQueries;
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.Dialects;
+import io.leasehold.internal.sql.StateQueries;
 import io.leasehold.internal.transaction.TransactionFailure;
-import io.leasehold.state.StateStoreException;
 import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStoreException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A write of the state in a transaction that may commit without it. If the write loses against another commit, as it does at
@@ -65,7 +65,9 @@ final class DeferrableWrite {
 
     private Dialect.@Nullable Undo savepoint() {
         try {
-            return session instanceof StateQueries ? Dialects.ofDriver(transaction).savepoint(transaction) : null;
+            return session instanceof StateQueries
+                    ? Dialects.ofDriver(transaction).savepoint(transaction)
+                    : null;
         } catch (SQLException e) {
             // The write fails for the same reason, and reports it.
             return null;

@@ -1,10 +1,10 @@
 package io.leasehold.internal.state;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The entry point of every commit, for the state of a term and of a partition alike. A commit takes one of three routes, and

@@ -1,11 +1,11 @@
 package io.leasehold.spring.autoconfigure;
 
-import io.leasehold.spring.autoconfigure.internal.jdbc.TableNames;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.jdbc.JdbcStoreFactory;
 import io.leasehold.spring.autoconfigure.internal.jdbc.LeaseDataSources;
 import io.leasehold.spring.autoconfigure.internal.jdbc.PoolSizeWarning;
 import io.leasehold.spring.autoconfigure.internal.jdbc.SchemaInitializer;
+import io.leasehold.spring.autoconfigure.internal.jdbc.TableNames;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;

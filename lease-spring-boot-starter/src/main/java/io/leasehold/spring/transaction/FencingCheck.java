@@ -1,11 +1,11 @@
 package io.leasehold.spring.transaction;
 
-import java.time.Duration;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.spring.internal.FencingFindings;
 import io.leasehold.spring.internal.TestSlice;
 import io.leasehold.spring.transaction.Singletons.Named;
 import io.leasehold.state.StateStore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -61,7 +61,8 @@ final class FencingCheck implements FencingFindings {
 
     /** To be called once all singletons exist. Creates no bean that is lazy. */
     void log() {
-        check(startupTimeout).forEach(line -> LOG.atLevel(line.level()).log(line.finding().text()));
+        check(startupTimeout)
+                .forEach(line -> LOG.atLevel(line.level()).log(line.finding().text()));
     }
 
     /** Checks a lazy template, or the templates that have waited for a lazy manager. */
@@ -131,7 +132,8 @@ final class FencingCheck implements FencingFindings {
             return new Finding(
                     fails ? Result.FAIL : Result.WARN,
                     "@Transactional " + effect + " on " + method
-                            + (fails ? "" : ", so its work can be done twice after a failover") + ": " + reason.reason());
+                            + (fails ? "" : ", so its work can be done twice after a failover") + ": "
+                            + reason.reason());
         });
     }
 
@@ -152,7 +154,8 @@ final class FencingCheck implements FencingFindings {
         return names.stream()
                 .map(name -> new Finding(
                         Result.WARN,
-                        "The bean '" + name + "' doesn't join the transactions of a MongoTransactionManager. If the leader writes"
+                        "The bean '" + name
+                                + "' doesn't join the transactions of a MongoTransactionManager. If the leader writes"
                                 + " with it, that work can be done twice after a failover. Create it on the manager's"
                                 + " MongoDatabaseFactory, with new MongoTemplate(factory), and keep the default session"
                                 + " synchronization"))

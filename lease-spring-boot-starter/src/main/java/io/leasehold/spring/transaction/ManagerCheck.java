@@ -27,7 +27,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** One check of whether a transaction manager's transactions are fenced. It also updates the status in {@link Fencing}. */
 final class ManagerCheck {
-    
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagerCheck.class);
 

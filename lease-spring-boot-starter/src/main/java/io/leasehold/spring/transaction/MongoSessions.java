@@ -77,7 +77,8 @@ final class MongoSessions {
         }
 
         private static ClientSession newSession(MongoTransactionManager manager) {
-            return manager.getResourceFactory().getSession(ClientSessionOptions.builder().build());
+            return manager.getResourceFactory()
+                    .getSession(ClientSessionOptions.builder().build());
         }
     }
 }

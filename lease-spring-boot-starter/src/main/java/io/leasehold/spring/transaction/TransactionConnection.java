@@ -1,11 +1,11 @@
 package io.leasehold.spring.transaction;
 
-import org.jspecify.annotations.Nullable;
 import io.leasehold.state.StateStoreException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 

@@ -1,6 +1,5 @@
 package io.leasehold.spring.transaction;
 
-import org.jspecify.annotations.Nullable;
 import com.mongodb.client.MongoDatabase;
 import io.leasehold.spring.transaction.Singletons.Named;
 import io.leasehold.state.StateStore;
@@ -8,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.scope.ScopedObject;
@@ -44,7 +44,9 @@ final class UnjoinedTemplates {
         this.lazyManagers = new HashSet<>(managers.lazy());
         lazyManagers.removeIf(name -> !mayBeForMongo(beans.getType(name, false)));
         managers.existing().forEach(manager -> addManager(manager.bean()));
-        Singletons.of(MongoOperations.class, beans).existing().forEach(template -> add(template.name(), template.bean()));
+        Singletons.of(MongoOperations.class, beans)
+                .existing()
+                .forEach(template -> add(template.name(), template.bean()));
     }
 
     private static boolean mayBeForMongo(@Nullable Class<?> manager) {
@@ -125,7 +127,8 @@ final class UnjoinedTemplates {
             return false;
         }
         try {
-            // A template doesn't expose its session synchronization, but the usual factories bind a session with a proxy.
+            // A template doesn't expose its session synchronization, but the usual factories bind a session with a
+            // proxy.
             DbCallback<MongoDatabase> itself = database -> database;
             MongoDatabase used = operations.execute(itself);
             return used == null

@@ -48,7 +48,8 @@ class DriverTransactionTest {
                     await().atMost(Duration.ofMinutes(3)).until(context.getBean(LeaderLease.class)::isHeld);
                     MongoClient client = context.getBean(MongoClient.class);
                     client.getDatabase(database).createCollection("orders");
-                    MongoCollection<Document> orders = client.getDatabase(database).getCollection("orders");
+                    MongoCollection<Document> orders =
+                            client.getDatabase(database).getCollection("orders");
                     LeaderState state = context.getBean(LeaderState.class);
                     failNextCommit();
 
@@ -66,6 +67,12 @@ class DriverTransactionTest {
                 .append("mode", Map.of("times", 1))
                 .append(
                         "data",
-                        Map.of("failCommands", List.of("commitTransaction"), "errorCode", writeConflict, "appName", database)));
+                        Map.of(
+                                "failCommands",
+                                List.of("commitTransaction"),
+                                "errorCode",
+                                writeConflict,
+                                "appName",
+                                database)));
     }
 }

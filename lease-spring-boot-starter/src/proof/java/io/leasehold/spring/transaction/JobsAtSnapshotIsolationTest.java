@@ -1,26 +1,25 @@
 package io.leasehold.spring.transaction;
 
-import java.util.List;
-import java.util.ArrayList;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.sql.SQLException;
-import javax.sql.DataSource;
-import io.leasehold.state.StateStore;
-import io.leasehold.state.StateFenceException;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.leasehold.LeaseCounts;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.state.StateStore;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.batch.core.configuration.annotation.EnableBatchProcessing;
 import org.springframework.batch.core.configuration.annotation.EnableJdbcJobRepository;
 import org.springframework.batch.core.job.Job;
@@ -33,6 +32,8 @@ import org.springframework.batch.core.step.builder.StepBuilder;
 import org.springframework.batch.infrastructure.repeat.RepeatStatus;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -118,7 +119,9 @@ class JobsAtSnapshotIsolationTest {
 
     private static void commitOnAnotherThread(Instance leader) {
         CompletableFuture.runAsync(
-                        () -> leader.lease().state().commit("position", UUID.randomUUID().toString()),
+                        () -> leader.lease()
+                                .state()
+                                .commit("position", UUID.randomUUID().toString()),
                         task -> new Thread(task).start())
                 .join();
     }
@@ -136,7 +139,8 @@ class JobsAtSnapshotIsolationTest {
 
         assertThat(runs()).hasSize(2);
         assertThat(leader.job().successes()).isEqualTo(2);
-        assertThat(leader.lease().counts().commits().get(LeaseCounts.CommitOutcome.UNKNOWN)).isZero();
+        assertThat(leader.lease().counts().commits().get(LeaseCounts.CommitOutcome.UNKNOWN))
+                .isZero();
         leader.stop();
         // This instance's clock is behind, so only the record keeps it from repeating the run.
         cluster.lead("02 01:59", Nightly.class).runUntil("02 03:00");

@@ -1,7 +1,5 @@
 package io.leasehold.spring.transaction;
 
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.beans.factory.config.BeanDefinitionCustomizer;
 import static io.leasehold.spring.transaction.MongoOrders.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,6 +17,7 @@ import org.bson.Document;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.config.BeanDefinitionCustomizer;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -32,6 +31,7 @@ import org.springframework.data.mongodb.SessionSynchronization;
 import org.springframework.data.mongodb.core.MongoOperations;
 import org.springframework.data.mongodb.core.MongoTemplate;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 /** What the startup log and {@code --lease.check} say about transactions on real MongoDB servers. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -143,13 +143,17 @@ class MongoFencingCheckTest {
         lead(with(Templates.class), leader -> {
             assertThatThrownBy(() -> leader.inTransaction(() -> {
                         for (String name : List.of("mongoTemplate", "onClient", "never")) {
-                            leader.context().getBean(name, MongoOperations.class).insert(new Document("by", name), "orders");
+                            leader.context()
+                                    .getBean(name, MongoOperations.class)
+                                    .insert(new Document("by", name), "orders");
                         }
                         throw new IllegalStateException("failed");
                     }))
                     .hasMessage("failed");
 
-            assertThat(leader.context().getBean("mongoTemplate", MongoTemplate.class).findAll(Document.class, "orders"))
+            assertThat(leader.context()
+                            .getBean("mongoTemplate", MongoTemplate.class)
+                            .findAll(Document.class, "orders"))
                     .extracting(order -> order.getString("by"))
                     .containsExactlyInAnyOrder("onClient", "never");
             assertThat(leader.health()).startsWith("partly fenced");
@@ -202,7 +206,9 @@ class MongoFencingCheckTest {
     void aLazyManagerThatMayOwnATemplatePostponesTheVerdict(CapturedOutput log) {
         with(Templates.class)
                 .withBean("second", MongoTransactionManager.class, MongoTransactionManager::new, LAZY)
-                .run(context -> assertThat(log).contains("the templates are checked only when").doesNotContain(FENCED));
+                .run(context -> assertThat(log)
+                        .contains("the templates are checked only when")
+                        .doesNotContain(FENCED));
     }
 
     @Test
@@ -229,18 +235,24 @@ class MongoFencingCheckTest {
         lead(
                 MongoOrders.runner(MongoOrders.newDatabase()).withBean("job", OrderApplication.Job.class),
                 leader -> assertThat(log)
-                        .contains("@Transactional has no effect", "Job.run of the bean 'job'", "MongoTransactionManager"));
+                        .contains(
+                                "@Transactional has no effect",
+                                "Job.run of the bean 'job'",
+                                "MongoTransactionManager"));
     }
 
     @Test
     void aStandaloneServerIsReportedAndFailsTheCheck(CapturedOutput log) {
         try (MongoStandalone server = new MongoStandalone()) {
-            String[] database = {"spring.mongodb.uri=" + server.uri(), "spring.mongodb.database=shop", "lease.store=mongodb"};
+            String[] database = {
+                "spring.mongodb.uri=" + server.uri(), "spring.mongodb.database=shop", "lease.store=mongodb"
+            };
             ApplicationContextRunner runner = withManager(database);
 
             lead(runner, leader -> {
                 assertThat(log).contains(LINE + "not fenced", "Transactions need a replica set");
-                assertThatThrownBy(() -> leader.inTransaction(() -> MongoOrders.of(leader.context()).insert(1)));
+                assertThatThrownBy(() -> leader.inTransaction(
+                        () -> MongoOrders.of(leader.context()).insert(1)));
                 assertThat(leader.health()).startsWith("not fenced").contains("replica set");
             });
 

@@ -240,7 +240,8 @@ class LeaseJdbcAutoConfigurationTest {
                 .run(context -> {
                     await().until(context.getBean(LeaderLease.class)::isHeld);
                     JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
-                    assertThat(jdbc.queryForList("select * from ops.lease, my_state")).hasSize(1);
+                    assertThat(jdbc.queryForList("select * from ops.lease, my_state"))
+                            .hasSize(1);
                 });
     }
 

@@ -1,11 +1,11 @@
 package io.leasehold.spring.manual;
 
-import io.leasehold.spring.transaction.PatientFencingCheck;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.transaction.PatientFencingCheck;
 import io.leasehold.state.LeaderState;
 import java.util.ArrayList;
 import java.util.List;

@@ -117,7 +117,8 @@ final class Outcomes {
         boolean mayBeFenced = attempt.metHandOver
                 && scenario.has(Choice.NESTED)
                 && !attempt.work.lease().equals(Work.MAIN);
-        return attempt.threwAsTold || (attempt.returned && !isComplete(attempt) && (mayConflict(attempt.work) || mayBeFenced));
+        return attempt.threwAsTold
+                || (attempt.returned && !isComplete(attempt) && (mayConflict(attempt.work) || mayBeFenced));
     }
 
     private boolean isDisturbed(Attempt attempt) {

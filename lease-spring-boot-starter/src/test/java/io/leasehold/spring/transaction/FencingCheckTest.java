@@ -151,11 +151,13 @@ class FencingCheckTest {
     void anAnnotationWithoutAManagerIsReportedWithTheLeadersMethod(CapturedOutput log) {
         ApplicationContextRunner runner =
                 withoutManager.withBean("service", Service.class).withBean("job", OrderApplication.Job.class);
-        String[] finding = {"@Transactional has no effect", "Job.run of the bean 'job'", "Declare a transaction manager"};
+        String[] finding = {"@Transactional has no effect", "Job.run of the bean 'job'", "Declare a transaction manager"
+        };
 
         runner.run(context -> assertThat(new OrderApplication(context).health()).startsWith("not fenced"));
 
-        assertThat(log.toString().lines()).anySatisfy(line -> assertThat(line).contains("WARN").contains(finding));
+        assertThat(log.toString().lines())
+                .anySatisfy(line -> assertThat(line).contains("WARN").contains(finding));
         assertThat(CheckOutput.of(runner)).contains(finding).contains("warn  ", "exit 0");
     }
 

@@ -43,7 +43,8 @@ public final class JdbcStoreFactory extends ServerStoreFactory {
 
     private JdbcStores stores(LeaseSettings settings) {
         return stores.computeIfAbsent(
-                new JdbcStores.Options(tables.leases(), tables.states(), timeout(settings).plusMillis(1), notices),
+                new JdbcStores.Options(
+                        tables.leases(), tables.states(), timeout(settings).plusMillis(1), notices),
                 options -> new JdbcStores(dataSource, options));
     }
 }

@@ -1,13 +1,13 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
-import java.util.List;
-import java.util.stream.Stream;
-import java.util.regex.Pattern;
+import io.leasehold.jdbc.JdbcStores;
+import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import io.leasehold.store.LeaseConfigurationException;
-import io.leasehold.jdbc.JdbcStores;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.Resource;
 
@@ -18,7 +18,8 @@ public record TableNames(String leases, String states) {
 
     public TableNames {
         try {
-            JdbcStores.Options unused = new JdbcStores.Options(leases, states, JdbcStores.Options.DEFAULTS.timeout(), false);
+            JdbcStores.Options unused =
+                    new JdbcStores.Options(leases, states, JdbcStores.Options.DEFAULTS.timeout(), false);
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
                     "lease.jdbc.table is '" + leases + "' and lease.jdbc.state-table is '" + states + "': "
