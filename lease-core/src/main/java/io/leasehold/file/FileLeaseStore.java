@@ -170,7 +170,12 @@ public final class FileLeaseStore implements LeaseStore {
         if (predecessor != expected.epoch() || !contents(predecessor).equals(expected.contents())) {
             return WriteOutcome.SUPERSEDED;
         }
-        return outcome(expected, epoch, epochs);
+        WriteOutcome outcome = outcome(expected, epoch, epochs);
+        if (outcome == WriteOutcome.CONFIRMED && epochs.size() > 2 * KEPT_EPOCHS) {
+            // The first renewal usually cleans up, but many terms have ended before theirs.
+            cleanUp(next);
+        }
+        return outcome;
     }
 
     /** Does every read that the write needs, so that none can hang after the leader has checked its deadline. */

@@ -36,6 +36,9 @@ public final class FileStateStore implements StateStore {
     /** How many segments below the newest are kept, for people to look at. */
     private static final int KEPT_SEGMENTS = 2;
 
+    /** More segments mean that many terms have ended before their first verify. */
+    private static final int MAX_SEGMENTS = 16;
+
     /** The largest state that a commit may write, in bytes. */
     private static final int LARGEST_STATE = 256 * 1024 * 1024;
 
@@ -130,7 +133,8 @@ public final class FileStateStore implements StateStore {
         try {
             requireMarker(leaseId);
             long identity = directory.identity();
-            long highest = EpochDirectory.highest(directory.epochs());
+            NavigableSet<Long> epochs = directory.epochs();
+            long highest = EpochDirectory.highest(epochs);
             Segment own = highest == epoch ? read(epoch) : null;
             if (highest > epoch
                     || (highest == epoch && (own == null || !own.holder().equals(holder)))) {
@@ -143,7 +147,7 @@ public final class FileStateStore implements StateStore {
             Map<String, String> entries = own != null && own.seeded() ? entries(own) : inherited(epoch, seen);
             Session session = new Session(leaseId, holder, epoch, entries, identity);
             session.seed();
-            if (directory.isOfPartition()) {
+            if (directory.isOfPartition() || epochs.size() >= MAX_SEGMENTS) {
                 // Other states are cleaned up by their first verify, which a partition may never get.
                 cleanUp(epoch);
             }

@@ -89,6 +89,16 @@ class CleanUpTest {
     }
 
     @Test
+    void termsThatEndBeforeTheirFirstRenewalLeaveALimitedNumberOfFiles() throws Exception {
+        for (long epoch = HIGHEST - 256; epoch < HIGHEST; epoch++) {
+            leave(epoch);
+        }
+        FileLeaseStore store = lease.leaseStore(files);
+        assertThat(store.replace(store.read(), claim("a", HIGHEST))).isEqualTo(WriteOutcome.CONFIRMED);
+        assertThat(lease.names()).hasSize(128 + 1).contains("term-873.json", "term-1000.json");
+    }
+
+    @Test
     void aRenewThatWasSupersededDeletesNothing() throws Exception {
         leave(1);
         FileLeaseStore store = lease.leaseStore(files);
@@ -142,6 +152,16 @@ class CleanUpTest {
             lead(epoch);
         }
         assertThat(state.names()).containsExactly("marker.json", "term-4.json", "term-5.json", "term-6.json");
+    }
+
+    @Test
+    void termsThatEndBeforeTheirFirstRenewalLeaveALimitedNumberOfSegments() throws Exception {
+        lead(1);
+        for (long epoch = 2; epoch <= 17; epoch++) {
+            state.stateStore().open(epoch, "a", "id");
+        }
+        assertThat(state.names()).containsExactly("marker.json", "term-15.json", "term-16.json", "term-17.json");
+        assertThat(state.stateStore().snapshot()).isEqualTo(Map.of("orders", "1"));
     }
 
     @Test
