@@ -79,19 +79,24 @@ final class Fences {
 
     /** Returns the ids. They may be used only after a later write of the state, because a successor may miss them until then. */
     List<String> create(long epoch, String holder, int count) {
-        List<String> ids = Stream.generate(this::newId).limit(count).toList();
+        List<String> ids = Stream.generate(() -> newId(state)).limit(count).toList();
         call(
                 "insert",
                 () -> collection.insertMany(
-                        ids.stream().map(id -> document(id, epoch, holder)).toList()));
+                        ids.stream().map(id -> document(id, state, epoch, holder)).toList()));
         return ids;
     }
 
-    private String newId() {
+    /** A new document of the usual shape, for the check of the collection. */
+    static BsonDocument sample() {
+        return document(newId("check"), "check", 1, "check");
+    }
+
+    private static String newId(String state) {
         return state + "/" + UUID.randomUUID();
     }
 
-    private BsonDocument document(String id, long epoch, String holder) {
+    private static BsonDocument document(String id, String state, long epoch, String holder) {
         return new BsonDocument(ID, new BsonString(id))
                 .append(STATE, new BsonString(state))
                 .append(EPOCH, new BsonInt64(epoch))
@@ -101,7 +106,7 @@ final class Fences {
     /** Names the transaction that uses a fence, so that a successor can abort it. Transactions end with their primary. */
     void tag(String fence, long epoch, String holder, ClientSession transaction) {
         String id = fence + "/tag";
-        BsonDocument tag = document(id, epoch, holder).append(TRANSACTION, OpenTransactions.idOf(transaction));
+        BsonDocument tag = document(id, state, epoch, holder).append(TRANSACTION, OpenTransactions.idOf(transaction));
         call(
                 "update",
                 () -> collection

@@ -2,12 +2,19 @@ package io.leasehold.mongodb;
 
 import com.mongodb.MongoBulkWriteException;
 import com.mongodb.MongoCommandException;
+import com.mongodb.MongoConfigurationException;
+import com.mongodb.MongoIncompatibleDriverException;
 import com.mongodb.MongoNamespace;
+import com.mongodb.MongoOperationTimeoutException;
 import com.mongodb.MongoServerException;
 import com.mongodb.MongoSocketException;
 import com.mongodb.MongoTimeoutException;
 import com.mongodb.MongoWriteConcernException;
+import com.mongodb.ServerAddress;
 import com.mongodb.bulk.WriteConcernError;
+import com.mongodb.client.MongoClient;
+import com.mongodb.connection.ServerDescription;
+import com.mongodb.connection.ServerType;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
@@ -30,10 +37,14 @@ final class MongoCalls {
     static final int UNAUTHORIZED = 13;
 
     private static final int AUTHENTICATION_FAILED = 18;
+    private static final int VALIDATION_FAILED = 121;
+    private static final int NOT_WRITABLE_PRIMARY = 10107;
+    private static final int DUPLICATE_KEY = 11000;
+    private static final int DATABASE_DIFFERS_IN_CASE = 13297;
     private static final int MAX_CAUSES = 8;
 
     /** A call with an unknown outcome. Its message is safe to log. */
-    static final class Failure extends RuntimeException {
+    static class Failure extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         Failure(String message) {
@@ -41,10 +52,21 @@ final class MongoCalls {
         }
     }
 
+    /** A call that got no answer in time. */
+    static final class Timeout extends Failure {
+        private static final long serialVersionUID = 1L;
+
+        private Timeout(String message) {
+            super(message);
+        }
+    }
+
+    private final MongoClient client;
     private final MongoNamespace namespace;
     private final Duration timeout;
 
-    MongoCalls(MongoNamespace namespace, Duration timeout) {
+    MongoCalls(MongoClient client, MongoNamespace namespace, Duration timeout) {
+        this.client = client;
         this.namespace = namespace;
         this.timeout = timeout;
     }
@@ -69,14 +91,14 @@ final class MongoCalls {
             }
             throw translate(action, Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
-            throw new Failure("MongoDB didn't answer within " + timeout.toMillis() + " ms");
+            throw timedOut("MongoDB didn't answer within " + timeout.toMillis() + " ms");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new Failure("Interrupted while waiting for MongoDB");
         }
     }
 
-    /** Returns a {@link LeaseConfigurationException} for a refused login or permission, and otherwise a {@link Failure}. */
+    /** Returns a {@link LeaseConfigurationException} for an error that lasts until the user acts, and otherwise a {@link Failure}. */
     RuntimeException translate(String action, Throwable thrown) {
         if (hasCode(thrown, UNAUTHORIZED)) {
             return new LeaseConfigurationException(
@@ -89,13 +111,62 @@ final class MongoCalls {
                     "MongoDB refused the client's credentials.",
                     "Correct the user name, the password or the authentication database (authSource).");
         }
-        return new Failure(causes(thrown).map(MongoCalls::describe).collect(Collectors.joining("; caused by ")));
+        if (hasCode(thrown, VALIDATION_FAILED)) {
+            return refusalBy("validator", VALIDATION_FAILED);
+        }
+        if (hasCode(thrown, DUPLICATE_KEY)) {
+            return refusalBy("unique index", DUPLICATE_KEY);
+        }
+        if (hasCode(thrown, DATABASE_DIFFERS_IN_CASE)) {
+            return new LeaseConfigurationException(
+                    "MongoDB can't create the database '" + namespace.getDatabaseName()
+                            + "', because the name of another one differs only in case.",
+                    "Set lease.mongodb.database to the existing name, or to a different one.");
+        }
+        return thrown instanceof MongoOperationTimeoutException
+                ? timedOut(describeAll(thrown))
+                : new Failure(describeAll(thrown));
+    }
+
+    /** A primary without a majority just doesn't answer. Without a primary, the driver's message describes the members. */
+    private Timeout timedOut(String message) {
+        List<ServerDescription> members = client.getClusterDescription().getServerDescriptions();
+        List<ServerAddress> unavailable = members.stream()
+                .filter(member -> !member.isPrimary() && !member.isSecondary())
+                .filter(member -> member.getType() != ServerType.REPLICA_SET_ARBITER)
+                .map(ServerDescription::getAddress)
+                .toList();
+        boolean hasPrimary = members.stream().anyMatch(member -> member.getType() == ServerType.REPLICA_SET_PRIMARY);
+        return new Timeout(
+                hasPrimary && !unavailable.isEmpty()
+                        ? message + " (Leasehold needs a majority of the members, and arbiters don't count. Unavailable: "
+                                + unavailable + ")"
+                        : message);
+    }
+
+    private LeaseConfigurationException refusalBy(String rule, int code) {
+        return new LeaseConfigurationException(
+                "A " + rule + " of " + namespace + " refuses Leasehold's documents with error " + code + ".",
+                "Remove the " + rule + ", or set lease.mongodb.collection to a name that doesn't exist yet.");
     }
 
     /** Whether the exception or one of its causes is a server error with this code. */
     static boolean hasCode(Throwable thrown, int code) {
-        return causes(thrown)
-                .anyMatch(cause -> cause instanceof MongoServerException server && server.getCode() == code);
+        return causes(thrown).anyMatch(cause -> {
+            if (cause instanceof MongoBulkWriteException bulk) {
+                return bulk.getWriteConcernError() == null
+                        && bulk.getWriteErrors().stream().anyMatch(error -> error.getCode() == code);
+            }
+            return cause instanceof MongoServerException server && server.getCode() == code;
+        });
+    }
+
+    /** The exception and its causes, without the server's messages. */
+    static String describeAll(Throwable thrown) {
+        String causes = causes(thrown).map(MongoCalls::describe).collect(Collectors.joining("; caused by "));
+        return hasCode(thrown, NOT_WRITABLE_PRIMARY)
+                ? causes + ". If this lasts, name all members in the connection string, without directConnection=true"
+                : causes;
     }
 
     private static Stream<Throwable> causes(Throwable thrown) {
@@ -121,6 +192,8 @@ final class MongoCalls {
         }
         boolean aboutTheConnection = thrown instanceof MongoTimeoutException
                 || thrown instanceof MongoSocketException
+                || thrown instanceof MongoIncompatibleDriverException
+                || thrown instanceof MongoConfigurationException
                 || thrown instanceof IOException
                 || thrown instanceof IllegalStateException;
         return thrown.getClass().getSimpleName() + (aboutTheConnection ? ": " + thrown.getMessage() : "");

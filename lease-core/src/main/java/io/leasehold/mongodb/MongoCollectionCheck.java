@@ -6,12 +6,19 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.mongodb.MongoException;
 import com.mongodb.MongoWriteException;
+import com.mongodb.ReadConcern;
+import com.mongodb.ReadPreference;
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Updates;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.bson.BsonArray;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
@@ -25,13 +32,25 @@ final class MongoCollectionCheck {
     private static final Logger LOG = LoggerFactory.getLogger(MongoCollectionCheck.class);
     private static final Bson NO_DOCUMENT = in("_id", List.of());
 
+    private final MongoClient client;
     private final MongoDatabase database;
     private final MongoCollection<BsonDocument> collection;
     private final MongoCalls calls;
+    private final Supplier<BsonDocument> samples;
     private final AtomicBoolean warned = new AtomicBoolean();
+    private volatile boolean acceptsSamples;
 
-    MongoCollectionCheck(MongoDatabase database, MongoCollection<BsonDocument> collection, MongoCalls calls) {
-        this.database = database.withTimeout(calls.driverTimeoutMillis(), MILLISECONDS);
+    /** @param samples makes documents like those of the store, each with a new id */
+    MongoCollectionCheck(
+            MongoClient client,
+            MongoCollection<BsonDocument> collection,
+            MongoCalls calls,
+            Supplier<BsonDocument> samples) {
+        this.client = client;
+        this.samples = samples;
+        this.database = client.getDatabase(collection.getNamespace().getDatabaseName())
+                .withCodecRegistry(collection.getCodecRegistry())
+                .withTimeout(calls.driverTimeoutMillis(), MILLISECONDS);
         this.collection = collection;
         this.calls = calls;
     }
@@ -45,6 +64,26 @@ final class MongoCollectionCheck {
         }
         calls.run("update", () -> collection.updateOne(NO_DOCUMENT, Updates.unset("none")));
         calls.run("insert", this::insertInvalidDocument);
+        try {
+            acceptsSamples = acceptsSamples || calls.run("insert", this::insertSamplesAndAbort);
+        } catch (MongoCalls.Failure e) {
+            LOG.debug("Can't try a write to {}; the server may have no transactions", collection.getNamespace(), e);
+        }
+    }
+
+    /** Finds what only a real write finds, such as a validator or a unique index. Closing the session aborts the transaction. */
+    private boolean insertSamplesAndAbort() {
+        try (ClientSession session = client.startSession()) {
+            session.startTransaction(TransactionOptions.builder()
+                    .readPreference(ReadPreference.primary())
+                    .readConcern(ReadConcern.LOCAL)
+                    .writeConcern(WriteConcern.W1)
+                    .timeout(calls.driverTimeoutMillis(), MILLISECONDS)
+                    .build());
+            return collection
+                    .insertMany(session, List.of(samples.get(), samples.get()))
+                    .wasAcknowledged();
+        }
     }
 
     /** Like {@link #run}, for a collection whose documents are also deleted. */

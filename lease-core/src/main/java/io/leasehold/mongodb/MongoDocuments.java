@@ -12,8 +12,8 @@ import com.mongodb.MongoBulkWriteException;
 import com.mongodb.MongoException;
 import com.mongodb.ReadConcern;
 import com.mongodb.WriteError;
+import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
-import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Updates;
 import io.leasehold.versioned.VersionedStore;
@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.bson.BsonDocument;
 import org.bson.BsonString;
@@ -53,13 +54,22 @@ final class MongoDocuments implements VersionedStore {
     private final MongoCollectionCheck check;
     private volatile boolean standalone;
 
-    /** @param collection of this database, with majority writes and reads from the primary */
-    MongoDocuments(MongoDatabase database, MongoCollection<BsonDocument> collection, Duration timeout) {
-        this.calls = new MongoCalls(collection.getNamespace(), timeout);
+    /** @param collection of this client, with majority writes and reads from the primary */
+    MongoDocuments(MongoClient client, MongoCollection<BsonDocument> collection, Duration timeout) {
+        this.calls = new MongoCalls(client, collection.getNamespace(), timeout);
         this.collection = collection.withTimeout(calls.driverTimeoutMillis(), MILLISECONDS);
         this.majority = this.collection.withReadConcern(ReadConcern.MAJORITY);
         this.linearizable = this.collection.withReadConcern(ReadConcern.LINEARIZABLE);
-        this.check = new MongoCollectionCheck(database, this.collection, calls);
+        this.check = new MongoCollectionCheck(client, this.collection, calls, MongoDocuments::sample);
+    }
+
+    private static BsonDocument sample() {
+        UUID unique = UUID.randomUUID();
+        return document("leases/check-" + unique, "{\"holder\":\"" + unique + "\"}");
+    }
+
+    private static BsonDocument document(String key, String text) {
+        return new BsonDocument(ID, new BsonString(key)).append(VALUE, new BsonString(text));
     }
 
     @Override
@@ -146,8 +156,7 @@ final class MongoDocuments implements VersionedStore {
     /** Not {@code insertOne}, whose exception drops the write concern error if there is also a duplicate key. */
     private boolean insert(String key, String text) {
         try {
-            collection.insertMany(
-                    List.of(new BsonDocument(ID, new BsonString(key)).append(VALUE, new BsonString(text))));
+            collection.insertMany(List.of(document(key, text)));
             return true;
         } catch (MongoBulkWriteException e) {
             if (e.getWriteConcernError() == null && e.getWriteErrors().stream().anyMatch(MongoDocuments::isTakenId)) {

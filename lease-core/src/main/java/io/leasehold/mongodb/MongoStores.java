@@ -91,17 +91,20 @@ public final class MongoStores {
                 .withReadConcern(ReadConcern.LOCAL)
                 .withReadPreference(ReadPreference.primary());
         MongoCollection<BsonDocument> collection = database.getCollection(options.collection(), BsonDocument.class);
-        this.documents = new MongoDocuments(database, collection, options.timeout());
+        this.documents = new MongoDocuments(client, collection, options.timeout());
         OpenTransactions transactions = new OpenTransactions(client, options.timeout());
         MongoCollection<BsonDocument> fences =
                 database.getCollection(options.collection() + "_fences", BsonDocument.class);
-        MongoCalls calls = new MongoCalls(fences.getNamespace(), options.timeout());
+        MongoCalls calls = new MongoCalls(client, fences.getNamespace(), options.timeout());
         this.states = new MongoStateStore.Server(
                 documents,
                 transactions,
                 name -> new Fences(fences, calls, transactions, name),
                 new MongoCollectionCheck(
-                        database, fences.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS), calls));
+                        client,
+                        fences.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS),
+                        calls,
+                        Fences::sample));
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.mongodb.client.MongoClient;
+import com.mongodb.client.model.IndexOptions;
 import io.leasehold.SteppedLeases;
 import io.leasehold.file.LogCapture;
 import io.leasehold.state.StateSession;
@@ -14,6 +15,7 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -168,6 +170,55 @@ class MongoCheckTest {
         assertThatThrownBy(stores.lease("orders")::check)
                 .isInstanceOf(LeaseConfigurationException.class)
                 .hasMessageContainingAll(reason, "lease.mongodb.collection");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {create: "leasehold", validator: {tenant: {$exists: true}}}                                  | validator
+            {create: "leasehold_fences", validator: {tenant: {$exists: true}}}                           | validator
+            {createIndexes: "leasehold", indexes: [{key: {email: 1}, name: "e", unique: true}]}          | unique index
+            {createIndexes: "leasehold_fences", indexes: [{key: {state: 1}, name: "s", unique: true}]}   | unique index
+            """)
+    void aCollectionThatRefusesTheDocumentsIsRefused(String command, String reason) {
+        database.database().runCommand(Document.parse(command));
+        MongoStores stores = asUserWith(Map.of("role", "readWrite", "db", database.name));
+
+        assertThatThrownBy(stores.state("orders")::check)
+                .isInstanceOf(LeaseConfigurationException.class)
+                .hasMessageContainingAll(reason, "lease.mongodb.collection");
+    }
+
+    @Test
+    void aValidatorAndAnIndexThatAcceptTheDocumentsPass() {
+        database.database()
+                .runCommand(Document.parse("{create: 'leasehold', validator: {_id: /^(leases|states)/, value: /^{/}}"));
+        database.collection().createIndex(new Document("value", 1), new IndexOptions().unique(true));
+
+        database.stores().state("orders").check();
+
+        assertThat(database.collection().countDocuments()).isZero();
+    }
+
+    @Test
+    void aDatabaseThatExistsInAnotherCaseIsRefused() {
+        database.database().createCollection("orders");
+        MongoStores stores = MongoStores.of(
+                database.connect(server.uri(), unused -> {}),
+                new MongoStores.Options(database.name.toUpperCase(Locale.ROOT), "leasehold", ScratchDatabase.PATIENT));
+
+        assertThatThrownBy(stores.lease("orders")::check)
+                .isInstanceOf(LeaseConfigurationException.class)
+                .hasMessageContainingAll("differs only in case", "lease.mongodb.database");
+    }
+
+    @Test
+    void aClientThatIsTiedToASecondaryIsToldTheRemedy() {
+        database.failCommand("update", "alwaysOn", Map.of("errorCode", 10107));
+        String uri = MongoReplicaSet.directUri(server.primaryPort()) + "&retryWrites=false&appName=" + database.name;
+
+        assertThatThrownBy(database.stores(uri).lease("orders")::check)
+                .isInstanceOf(LeaseStoreException.class)
+                .hasMessageContainingAll("NotWritablePrimary", "directConnection");
     }
 
     @Test

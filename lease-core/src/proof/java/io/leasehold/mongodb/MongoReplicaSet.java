@@ -120,6 +120,20 @@ public final class MongoReplicaSet implements AutoCloseable {
         return primary().admin(command);
     }
 
+    /** Makes commands fail for the clients with this application name. Blanks separate the commands' names. */
+    void failCommand(String application, String commands, Object mode, Map<String, Object> failure) {
+        Document data = new Document(failure)
+                .append("failCommands", List.of(commands.split(" ")))
+                .append("appName", application);
+        admin(new Document("configureFailPoint", "failCommand")
+                .append("mode", mode)
+                .append("data", data));
+    }
+
+    void stopFailing() {
+        admin(new Document("configureFailPoint", "failCommand").append("mode", "off"));
+    }
+
     /** Makes the primary a secondary, and returns when another member is the primary. */
     public void stepDown() {
         MongoProcess former = primary();

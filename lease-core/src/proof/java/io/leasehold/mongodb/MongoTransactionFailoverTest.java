@@ -2,10 +2,13 @@ package io.leasehold.mongodb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.mongodb.MongoException;
 import io.leasehold.mongodb.OrderWriter.Transaction;
 import io.leasehold.state.StateSession;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
@@ -61,6 +64,21 @@ class MongoTransactionFailoverTest {
             assertThatThrownBy(() -> lost.end(true)).hasMessageContaining("rolled back a committed transaction");
             assertThat(leader.orders()).containsExactly(1);
             assertThat(leader.open(2).entries()).isEqualTo(Map.of("offset", "1"));
+        }
+    }
+
+    @Test
+    void aTimeoutWithoutAMajorityNamesTheMembers() {
+        try (OrderWriter leader =
+                new OrderWriter(server.uri() + "&heartbeatFrequencyMS=500", database, Duration.ofMillis(500))) {
+            List<MongoProcess> secondaries = server.secondaries();
+            secondaries.forEach(MongoProcess::close);
+
+            // The client needs a heartbeat to notice.
+            await().atMost(OrderWriter.LIMIT)
+                    .untilAsserted(() -> assertThatThrownBy(() -> leader.open(1))
+                            .hasMessageContainingAll(
+                                    "needs a majority", secondaries.get(0).address()));
         }
     }
 

@@ -62,7 +62,7 @@ final class ScratchDatabase implements AutoCloseable {
 
     MongoDocuments documents(MongoClient client, Duration timeout) {
         MongoDatabase database = client.getDatabase(name).withWriteConcern(WriteConcern.MAJORITY);
-        return new MongoDocuments(database, database.getCollection(COLLECTION, BsonDocument.class), timeout);
+        return new MongoDocuments(client, database.getCollection(COLLECTION, BsonDocument.class), timeout);
     }
 
     /** For changes by hand. */
@@ -80,17 +80,13 @@ final class ScratchDatabase implements AutoCloseable {
 
     /** Makes a command fail for the clients whose application name is this database's name. */
     void failCommand(String command, Object mode, Map<String, Object> failure) {
-        Document data =
-                new Document(failure).append("failCommands", List.of(command)).append("appName", name);
-        server.admin(new Document("configureFailPoint", "failCommand")
-                .append("mode", mode)
-                .append("data", data));
+        server.failCommand(name, command, mode, failure);
     }
 
     @Override
     public void close() {
         try {
-            server.admin(new Document("configureFailPoint", "failCommand").append("mode", "off"));
+            server.stopFailing();
             database().drop();
         } finally {
             clients.forEach(MongoClient::close);
