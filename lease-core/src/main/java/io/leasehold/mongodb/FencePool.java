@@ -5,7 +5,9 @@ import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,12 +21,18 @@ final class FencePool {
 
     private static final Logger LOG = LoggerFactory.getLogger(FencePool.class);
 
+    /** Limits the documents of a term. A fence that is used again too early only costs a write conflict. */
+    private static final int MAX_SET_ASIDE = 64;
+
     private final Fences fences;
     private final TermDocument document;
     private final long epoch;
     private final String holder;
     private final int initialSize;
-    private final AtomicInteger discarded = new AtomicInteger();
+    private final AtomicInteger missing = new AtomicInteger();
+
+    /** The fences that a lost transaction may still lock, oldest first. */
+    private final BlockingQueue<String> setAside = new ArrayBlockingQueue<>(MAX_SET_ASIDE);
 
     /** The one that has been unused for the longest time is first. */
     private final BlockingDeque<String> free;
@@ -76,20 +84,26 @@ final class FencePool {
         free.addLast(fence);
     }
 
-    /** Forgets a fence that a lost transaction may still lock. Its tag stays, so a successor can abort that transaction. */
-    void discard() {
-        discarded.incrementAndGet();
+    /** Takes a fence out of use that a lost transaction may still lock. Its tag stays, so a successor can abort that one. */
+    synchronized void setAside(String fence) {
+        String oldest = setAside.remainingCapacity() == 0 ? setAside.poll() : null;
+        setAside.add(fence);
+        if (oldest == null) {
+            missing.incrementAndGet();
+        } else {
+            giveBack(oldest);
+        }
     }
 
-    /** Replaces the discarded fences. After a failure, the next call tries again. */
+    /** Replaces the fences that were set aside. After a failure, the next call tries again. */
     void refill() {
-        int count = discarded.getAndSet(0);
+        int count = missing.getAndSet(0);
         try {
             if (count > 0) {
                 free.addAll(create(count));
             }
         } catch (StateStoreException | StateFenceException e) {
-            discarded.addAndGet(count);
+            missing.addAndGet(count);
             LOG.debug("Can't create fence documents yet", e);
         }
     }
@@ -102,14 +116,16 @@ final class FencePool {
     void replace() {
         document.verify();
         List<String> created = create(initialSize);
+        setAside.clear();
         free.clear();
         free.addAll(created);
     }
 
     /** A successor that has missed the new documents fails to open the state after this write, and seals again. */
     private List<String> create(int count) {
-        List<String> created = fences.create(epoch, holder, count);
-        document.write(UnaryOperator.identity());
-        return created;
+        return fences.create(epoch, holder, count, created -> {
+            document.write(UnaryOperator.identity());
+            return created;
+        });
     }
 }

@@ -93,16 +93,16 @@ final class FencedTransaction implements StateSession.Enlistment {
     }
 
     private boolean update(BooleanSupplier statement) {
-        boolean before = mayBeLocked;
         mayBeLocked = true;
         try {
             return statement.getAsBoolean();
         } catch (StateStoreException e) {
-            if (MongoCalls.hasCode(e, WRITE_CONFLICT)) {
-                mayBeLocked = before;
-                throw TransactionFailure.conflict(e);
+            if (MongoCalls.hasCode(e, NO_SUCH_TRANSACTION)) {
+                mayBeLocked = false;
+                throw TransactionFailure.aborted(e);
             }
-            throw MongoCalls.hasCode(e, NO_SUCH_TRANSACTION) ? TransactionFailure.aborted(e) : e;
+            // After a conflict, the lock may be that of an earlier transaction.
+            throw MongoCalls.hasCode(e, WRITE_CONFLICT) ? TransactionFailure.conflict(e) : e;
         }
     }
 
@@ -199,7 +199,7 @@ final class FencedTransaction implements StateSession.Enlistment {
         if (--users == 0) {
             onClose.run();
             if (fence != null && mayBeLocked) {
-                pool.discard();
+                pool.setAside(fence);
             } else if (fence != null) {
                 pool.giveBack(fence);
             }

@@ -4,8 +4,8 @@ import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Filters.exists;
 import static com.mongodb.client.model.Filters.gt;
+import static com.mongodb.client.model.Filters.in;
 import static com.mongodb.client.model.Filters.lt;
-import static com.mongodb.client.model.Filters.nor;
 import static com.mongodb.client.model.Updates.combine;
 import static com.mongodb.client.model.Updates.inc;
 import static com.mongodb.client.model.Updates.set;
@@ -17,27 +17,27 @@ import com.mongodb.ReadConcern;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoCollection;
-import com.mongodb.client.model.DeleteManyModel;
 import com.mongodb.client.model.ReplaceOptions;
-import com.mongodb.client.model.UpdateManyModel;
 import io.leasehold.internal.json.Json;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.bson.BsonDocument;
 import org.bson.BsonInt64;
 import org.bson.BsonString;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The fence documents of one state. Thread-safe.
@@ -48,17 +48,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fences {
 
-    private static final String ID = "_id";
-    private static final String STATE = "state";
-    private static final String EPOCH = "epoch";
-    private static final String HOLDER = "holder";
-    private static final String SEALED = "sealed";
-    /** Incremented so that no update is a no-op, which would take no lock. */
-    private static final String UPDATES = "updates";
+    private static final Logger LOG = LoggerFactory.getLogger(Fences.class);
 
-    private static final String REPLACES = "replaces";
+    static final String ID = "_id";
+    static final String EPOCH = "epoch";
+    static final String HOLDER = "holder";
+    static final String SEALED = "sealed";
+    /** Incremented so that no update is a no-op, which would take no lock. */
+    static final String UPDATES = "updates";
+
+    static final String REPLACES = "replaces";
+    static final String TRANSACTION = "transaction";
+    /** Follows the id of a fence document in the id of its tag. */
+    static final String TAG = "/tag";
+
+    private static final String STATE = "state";
     private static final String ENTRIES = "entries";
-    private static final String TRANSACTION = "transaction";
 
     /** Without a timeout, because a transaction has its own. */
     private final MongoCollection<BsonDocument> inTransaction;
@@ -77,14 +82,32 @@ final class Fences {
         this.state = state;
     }
 
-    /** Returns the ids. They may be used only after a later write of the state, because a successor may miss them until then. */
-    List<String> create(long epoch, String holder, int count) {
+    /**
+     * Creates fence documents, and deletes them again after a failure.
+     *
+     * @param confirm receives the ids, and has to write the state before it uses them. A successor may miss them until then
+     */
+    <T> T create(long epoch, String holder, int count, Function<List<String>, T> confirm) {
         List<String> ids = Stream.generate(() -> newId(state)).limit(count).toList();
-        call(
-                "insert",
-                () -> collection.insertMany(
-                        ids.stream().map(id -> document(id, state, epoch, holder)).toList()));
-        return ids;
+        try {
+            call(
+                    "insert",
+                    () -> collection.insertMany(ids.stream()
+                            .map(id -> document(id, state, epoch, holder))
+                            .toList()));
+            return confirm.apply(ids);
+        } catch (RuntimeException e) {
+            deleteUnused(ids);
+            throw e;
+        }
+    }
+
+    private void deleteUnused(List<String> ids) {
+        try {
+            call("remove", () -> collection.withWriteConcern(WriteConcern.W1).deleteMany(in(ID, ids)));
+        } catch (StateStoreException e) {
+            LOG.debug("Unused fence documents are left to a later term", e);
+        }
     }
 
     /** A new document of the usual shape, for the check of the collection. */
@@ -105,7 +128,7 @@ final class Fences {
 
     /** Names the transaction that uses a fence, so that a successor can abort it. Transactions end with their primary. */
     void tag(String fence, long epoch, String holder, ClientSession transaction) {
-        String id = fence + "/tag";
+        String id = fence + TAG;
         BsonDocument tag = document(id, state, epoch, holder).append(TRANSACTION, OpenTransactions.idOf(transaction));
         call(
                 "update",
@@ -155,27 +178,13 @@ final class Fences {
         return new BsonString(hash(replaced)).equals(found.get(REPLACES));
     }
 
-    /**
-     * Aborts and fences the transactions of earlier terms, and deletes the documents that no term needs any more.
-     *
-     * @param previous the state that the next term replaces. If there is none, the epochs may have started again
-     */
+    /** See {@link FenceSeal}. */
     void seal(@Nullable StateRecord previous, StateRecord next) {
-        Bson earlier = ofState(
-                previous == null
-                        ? nor(and(eq(EPOCH, next.epoch()), eq(HOLDER, next.holder())))
-                        : lt(EPOCH, next.epoch()));
-        transactions.abort(call(
-                "find",
-                () -> collection
-                        .find(and(earlier, exists(TRANSACTION)))
-                        .map(tag -> tag.get(TRANSACTION))
-                        .into(new ArrayList<>())));
-        call(
-                "update",
-                () -> collection.bulkWrite(List.of(
-                        new DeleteManyModel<>(ofState(lt(EPOCH, previous == null ? 0 : previous.epoch()))),
-                        new UpdateManyModel<>(earlier, combine(set(SEALED, true), inc(UPDATES, 1L))))));
+        try {
+            new FenceSeal(collection, calls, transactions, ofState(), previous, next).run();
+        } catch (RuntimeException e) {
+            throw failure(e, e);
+        }
     }
 
     /** Removes a checkpoint that the state has, so that it doesn't return if the state is restored from a backup. */
@@ -200,7 +209,7 @@ final class Fences {
                 "find",
                 () -> collection
                         .withReadConcern(concern)
-                        .find(ofState(eq(REPLACES, hash(record))))
+                        .find(and(ofState(), eq(REPLACES, hash(record))))
                         .first());
         if (found == null) {
             return null;
@@ -217,8 +226,8 @@ final class Fences {
     }
 
     /** The range lets the server use the index on the ids. The character after the slash is the zero. */
-    private Bson ofState(Bson filter) {
-        return and(gt(ID, state + "/"), lt(ID, state + "0"), eq(STATE, state), filter);
+    private Bson ofState() {
+        return and(gt(ID, state + "/"), lt(ID, state + "0"), eq(STATE, state));
     }
 
     /** Covers the entries too, so that a checkpoint never replaces a state that was changed by hand. */

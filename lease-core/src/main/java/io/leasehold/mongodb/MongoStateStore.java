@@ -9,7 +9,6 @@ import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.versioned.VersionedStateStore;
 import io.leasehold.versioned.VersionedStore;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -58,6 +57,7 @@ final class MongoStateStore implements StateStore {
             throw new StateStoreException(
                     "Can't check the fence documents of " + location() + ": " + e.getMessage(), e);
         }
+        server.transactions().warnUnlessAbortable();
     }
 
     @Override
@@ -67,10 +67,11 @@ final class MongoStateStore implements StateStore {
 
     @Override
     public StateSession open(long epoch, String holder, String leaseId) {
-        List<String> created = fences.create(epoch, holder, initialFences);
-        TermDocument term = new TermDocument(document.open(epoch, holder, leaseId), leaseId, holder, location());
-        return new MongoSession(
-                term, new FencePool(fences, term, epoch, holder, created), fences, server.transactions());
+        return fences.create(epoch, holder, initialFences, created -> {
+            TermDocument term = new TermDocument(document.open(epoch, holder, leaseId), leaseId, holder, location());
+            return new MongoSession(
+                    term, new FencePool(fences, term, epoch, holder, created), fences, server.transactions());
+        });
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.leasehold.mongodb;
 
 import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoCommandException;
 import com.mongodb.MongoException;
 import com.mongodb.ReadConcern;
 import com.mongodb.ReadPreference;
@@ -10,8 +11,12 @@ import com.mongodb.client.MongoDatabase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.bson.BsonArray;
+import org.bson.BsonBinary;
 import org.bson.BsonDocument;
 import org.bson.BsonInt64;
 import org.bson.BsonValue;
@@ -24,6 +29,7 @@ final class OpenTransactions {
     private static final Logger LOG = LoggerFactory.getLogger(OpenTransactions.class);
 
     private static final String SESSION = "session";
+    private static final int API_STRICT_ERROR = 323;
 
     private static final List<BsonDocument> LIST = List.of(
             BsonDocument.parse("{$currentOp: {allUsers: false, idleSessions: true}}"),
@@ -32,6 +38,7 @@ final class OpenTransactions {
                     "{$project: {_id: 0, session: {id: '$lsid.id'}, number: '$transaction.parameters.txnNumber'}}"));
 
     private final MongoDatabase admin;
+    private final AtomicBoolean checked = new AtomicBoolean();
 
     /** What the driver compares. It is the client itself, unless that is a proxy. */
     private final Object originator;
@@ -58,25 +65,57 @@ final class OpenTransactions {
                 .append("number", new BsonInt64(transaction.getServerSession().getTransactionNumber()));
     }
 
-    /** Aborts those of the transactions that are still open. This only saves time, so a failure is merely logged. */
-    void abort(List<BsonValue> ids) {
-        if (ids.isEmpty()) {
+    /**
+     * Aborts those of the transactions that are still open, and returns their number.
+     *
+     * @throws MongoCalls.Failure whose message is a sentence
+     */
+    int abort(List<BsonValue> ids) {
+        try {
+            List<BsonValue> sessions = ids.isEmpty() ? List.of() : sessionsOfOpen(Set.copyOf(ids));
+            // An empty list would kill all sessions of the user.
+            if (!sessions.isEmpty()) {
+                kill(sessions);
+            }
+            return sessions.size();
+        } catch (MongoException e) {
+            throw new MongoCalls.Failure(explain(e));
+        }
+    }
+
+    /** Tries both commands of an abort, on a session that doesn't exist. Logs a refusal once. */
+    void warnUnlessAbortable() {
+        if (checked.getAndSet(true)) {
             return;
         }
         try {
-            List<BsonValue> sessions = admin.aggregate(LIST, BsonDocument.class).into(new ArrayList<>()).stream()
-                    .filter(ids::contains)
-                    .<BsonValue>map(id -> id.getDocument(SESSION))
-                    .toList();
-            if (!sessions.isEmpty()) {
-                admin.runCommand(new BsonDocument("killSessions", new BsonArray(sessions)));
-                LOG.warn("Aborted {} open transaction(s) of a former leader", sessions.size());
-            }
-        } catch (MongoException e) {
+            admin.aggregate(LIST, BsonDocument.class).first();
+            kill(List.of(new BsonDocument("id", new BsonBinary(UUID.randomUUID()))));
+        } catch (MongoCommandException e) {
             LOG.warn(
-                    "Can't abort the transactions of a former leader. If one is open, it keeps its locks until"
-                            + " transactionLifetimeLimitSeconds have passed. {}",
-                    e.getMessage());
+                    "A new leader can't abort the transactions of a former one. If a leader fails during a transaction,"
+                            + " the takeover can wait for transactionLifetimeLimitSeconds, by default 60 s. {}",
+                    explain(e));
+        } catch (MongoException e) {
+            checked.set(false);
+            LOG.debug("Can't check yet whether transactions can be aborted", e);
         }
+    }
+
+    private List<BsonValue> sessionsOfOpen(Set<BsonValue> ids) {
+        return admin.aggregate(LIST, BsonDocument.class).into(new ArrayList<>()).stream()
+                .filter(ids::contains)
+                .<BsonValue>map(id -> id.getDocument(SESSION))
+                .toList();
+    }
+
+    private void kill(List<BsonValue> sessions) {
+        admin.runCommand(new BsonDocument("killSessions", new BsonArray(sessions)));
+    }
+
+    private static String explain(MongoException failure) {
+        return MongoCalls.hasCode(failure, API_STRICT_ERROR)
+                ? "The client's strict Stable API refuses $currentOp and killSessions. Build its ServerApi with strict(false)."
+                : "An abort needs $currentOp and killSessions: " + MongoCalls.describeAll(failure) + ".";
     }
 }

@@ -3,6 +3,7 @@ package io.leasehold.upgrade;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoDatabase;
+import io.leasehold.mongodb.LeakedFences;
 import io.leasehold.mongodb.MongoReplicaSet;
 import java.util.Map;
 import java.util.TreeMap;
@@ -45,6 +46,12 @@ final class MongoStorage implements Storage {
     public void load(Map<String, String> contents) {
         contents.forEach((name, json) -> database.getCollection(name.split(" ", 2)[0], BsonDocument.class)
                 .insertOne(BsonDocument.parse(json)));
+    }
+
+    /** Adds more fence documents than a successor handles at once. */
+    void leakFences(long epoch) {
+        database.getCollection("leasehold_fences")
+                .insertMany(LeakedFences.of(MongoInvoices.NAME, epoch, "leaking", 1_200));
     }
 
     @Override

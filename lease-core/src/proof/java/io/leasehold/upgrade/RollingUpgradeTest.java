@@ -279,6 +279,25 @@ class RollingUpgradeTest {
         assertThat(current.ask("open-state", "9")).isEqualTo(Map.of("last", "3"));
     }
 
+    /** The successor deletes the fence documents here, instead of sealing them. */
+    @ParameterizedTest
+    @MethodSource("releasesWithRecords")
+    void mongoTransactionsAreFencedAmongLeakedDocuments(Release release) throws Exception {
+        ReleaseProcess old = install(release, "mongodb");
+        ReleaseProcess current = connect(null);
+        MongoStorage mongo = (MongoStorage) requireNonNull(storage);
+
+        old.ask("open-state", "1");
+        mongo.leakFences(1);
+        succeedAfterCommit(old, current, 1);
+        old.ask("open-state", "3");
+        mongo.leakFences(3);
+        succeedBeforeCommit(old, current, 3);
+
+        assertThat(mongo.dump()).hasSizeLessThan(100);
+        assertThat(old.ask("open-state", "5")).isEqualTo(Map.of("last", "1"));
+    }
+
     /** The successor has to find the checkpoint in the fence document. */
     private static void succeedAfterCommit(ReleaseProcess leader, ReleaseProcess successor, int epoch) {
         leader.ask("open-state", Integer.toString(epoch));
