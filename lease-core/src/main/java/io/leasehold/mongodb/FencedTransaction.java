@@ -3,6 +3,7 @@ package io.leasehold.mongodb;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import io.leasehold.internal.json.Json;
+import io.leasehold.internal.transaction.OutcomeUnanswered;
 import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateSession;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import org.bson.BsonDocument;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +26,8 @@ final class FencedTransaction implements StateSession.Enlistment {
     private static final int NO_SUCH_TRANSACTION = 251;
 
     /** New entries in the fence document. The state's document is locked while there is one. */
-    private record Checkpoint(String fence, StateRecord replaced, Map<String, String> entries) {}
+    private record Checkpoint(
+            String fence, BsonDocument transaction, StateRecord replaced, Map<String, String> entries) {}
 
     private final ClientSession transaction;
     private final TermDocument document;
@@ -39,6 +42,9 @@ final class FencedTransaction implements StateSession.Enlistment {
 
     /** Whether the server may still lock the fence for this transaction. The driver doesn't report a failed abort. */
     private boolean mayBeLocked;
+
+    /** Whether an attempt to find the outcome has failed. */
+    private boolean asked;
 
     /** Null until the outcome of the checkpoint is known. */
     private @Nullable Boolean outcome;
@@ -122,7 +128,7 @@ final class FencedTransaction implements StateSession.Enlistment {
             if (!update(() -> fences.write(transaction, own, replaced, json))) {
                 return false;
             }
-            checkpoint = new Checkpoint(own, replaced, entries);
+            checkpoint = new Checkpoint(own, OpenTransactions.idOf(transaction), replaced, entries);
             return true;
         } finally {
             if (checkpoint == null) {
@@ -154,9 +160,10 @@ final class FencedTransaction implements StateSession.Enlistment {
 
     private boolean ended(boolean committed) {
         Checkpoint written = checkpoint;
-        checkpoint = null;
         if (written != null) {
-            outcome = complete(written, committed);
+            boolean durable = (committed && waitsForMajority) || hasCommitted(written);
+            checkpoint = null;
+            outcome = complete(written, committed, durable);
         }
         if (outcome == null) {
             throw new StateStoreException("The outcome of a transaction on " + document.location() + " is unknown");
@@ -164,18 +171,26 @@ final class FencedTransaction implements StateSession.Enlistment {
         return outcome;
     }
 
-    /** A commit that only the primary has can be rolled back. The copy of its checkpoint must not outlive it. */
-    private boolean complete(Checkpoint written, boolean committed) {
-        boolean durable;
+    /** The state's document stays locked after a failure, until the outcome is found or the enlistment is closed. */
+    private boolean hasCommitted(Checkpoint written) {
+        if (asked) {
+            // If neither the commit nor the abort has arrived, the transaction is still open and blocks the answer.
+            fences.abort(written.transaction());
+        }
+        asked = true;
         try {
-            durable = (committed && waitsForMajority) || fences.hasCommitted(written.fence(), written.replaced());
-            if (committed && !durable) {
-                throw new StateStoreException("MongoDB changed its primary and rolled back a committed transaction on "
-                        + document.location() + ". The next term repeats its work. Use the write concern majority.");
-            }
-        } catch (RuntimeException | Error e) {
+            return fences.hasCommitted(written.fence(), written.replaced());
+        } catch (StateStoreException e) {
+            throw e.getCause() instanceof MongoCalls.Failure ? new OutcomeUnanswered(e) : e;
+        }
+    }
+
+    /** A commit that only the primary has can be rolled back. The copy of its checkpoint must not outlive it. */
+    private boolean complete(Checkpoint written, boolean committed, boolean durable) {
+        if (committed && !durable) {
             document.abandon();
-            throw e;
+            throw new StateStoreException("MongoDB changed its primary and rolled back a committed transaction on "
+                    + document.location() + ". The next term repeats its work. Use the write concern majority.");
         }
         mayBeLocked = false;
         if (!durable) {
@@ -197,6 +212,9 @@ final class FencedTransaction implements StateSession.Enlistment {
     @Override
     public void close() {
         if (--users == 0) {
+            if (checkpoint != null) {
+                document.abandon();
+            }
             onClose.run();
             if (fence != null && mayBeLocked) {
                 pool.setAside(fence);

@@ -160,6 +160,15 @@ final class Fences {
         }
     }
 
+    /** Aborts a transaction of this term, if it is still open. This only saves time. */
+    void abort(BsonDocument transaction) {
+        try {
+            transactions.abort(List.of(transaction));
+        } catch (MongoCalls.Failure e) {
+            LOG.debug("Can't abort a transaction whose outcome is unknown", e);
+        }
+    }
+
     boolean isUsable(String fence) {
         return call("find", () -> collection.find(unsealed(fence)).first()) != null;
     }

@@ -2,8 +2,10 @@ package io.leasehold.internal.state;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.internal.term.StateOwner;
+import io.leasehold.internal.transaction.OutcomeUnanswered;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
@@ -155,13 +157,33 @@ public final class FencedState extends TransactionalState implements SizeLimited
     /** If the outcome can't be determined, the cached entries may be wrong. The term ends, and the next one reads the store. */
     private void transactionEnded(StateSession.Joined write, boolean committed, StateChange change) {
         try {
-            if (write.ended(committed)) {
+            if (hasCommitted(write, committed)) {
                 outcomes.transactionCommitted(!change.isEmpty());
             }
         } catch (Throwable e) {
             staleBecause = "the outcome of a transaction is not known";
             outcomes.transactionUnknown();
             throw e;
+        }
+    }
+
+    /** Asks until the deadline, which outlasts an election in the database. Renewals may go on, so a ttl is the limit too. */
+    private boolean hasCommitted(StateSession.Joined write, boolean committed) {
+        Moment begun = term.clock().now();
+        for (boolean warned = false; ; warned = true) {
+            try {
+                return write.ended(committed);
+            } catch (OutcomeUnanswered e) {
+                if (!term.isHeld()
+                        || term.clock().elapsedNsSince(begun) >= term.settings().ttl().toNanos()
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                if (!warned) {
+                    LOG.warn("The outcome of a transaction isn't known yet; retrying. {}", e.getMessage());
+                }
+            }
+            LockSupport.parkNanos(RETRY_INTERVAL_NS);
         }
     }
 
