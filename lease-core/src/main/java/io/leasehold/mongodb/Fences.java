@@ -65,9 +65,6 @@ final class Fences {
     private static final String STATE = "state";
     private static final String ENTRIES = "entries";
 
-    /** Without a timeout, because a transaction has its own. */
-    private final MongoCollection<BsonDocument> inTransaction;
-
     private final MongoCollection<BsonDocument> collection;
     private final MongoCalls calls;
     private final OpenTransactions transactions;
@@ -75,7 +72,6 @@ final class Fences {
 
     /** @param collection with majority writes and local reads from the primary */
     Fences(MongoCollection<BsonDocument> collection, MongoCalls calls, OpenTransactions transactions, String state) {
-        this.inTransaction = collection;
         this.calls = calls;
         this.collection = collection.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS);
         this.transactions = transactions;
@@ -126,14 +122,21 @@ final class Fences {
                 .append(HOLDER, new BsonString(holder));
     }
 
-    /** Names the transaction that uses a fence, so that a successor can abort it. Transactions end with their primary. */
+    /**
+     * Names the transaction that uses a fence, so that a successor can abort it. Transactions end with their primary.
+     *
+     * <p>A snapshot ends before the oldest write in progress, so it can lack the last use of the fence. That would be a write
+     * conflict. Once a majority has the tag, no earlier write is in progress.
+     */
     void tag(String fence, long epoch, String holder, ClientSession transaction) {
         String id = fence + TAG;
         BsonDocument tag = document(id, state, epoch, holder).append(TRANSACTION, OpenTransactions.idOf(transaction));
+        boolean readsSnapshot =
+                ReadConcern.SNAPSHOT.equals(transaction.getTransactionOptions().getReadConcern());
         call(
                 "update",
                 () -> collection
-                        .withWriteConcern(WriteConcern.W1)
+                        .withWriteConcern(readsSnapshot ? WriteConcern.MAJORITY : WriteConcern.W1)
                         .replaceOne(eq(id), tag, new ReplaceOptions().upsert(true)));
     }
 
@@ -151,8 +154,9 @@ final class Fences {
     }
 
     private boolean update(ClientSession transaction, String fence, Bson update) {
+        ClientSession bounded = SessionView.withoutTimeout(transaction);
         try {
-            return inTransaction.updateOne(transaction, unsealed(fence), update).getMatchedCount() == 1;
+            return collection.updateOne(bounded, unsealed(fence), update).getMatchedCount() == 1;
         } catch (MongoException e) {
             // Applications look for this label to repeat a transaction. Other errors may quote the document.
             boolean repeatable = e.hasErrorLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL);
