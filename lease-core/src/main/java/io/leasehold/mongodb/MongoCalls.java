@@ -139,7 +139,8 @@ final class MongoCalls {
         boolean hasPrimary = members.stream().anyMatch(member -> member.getType() == ServerType.REPLICA_SET_PRIMARY);
         return new Timeout(
                 hasPrimary && !unavailable.isEmpty()
-                        ? message + " (Leasehold needs a majority of the members, and arbiters don't count. Unavailable: "
+                        ? message
+                                + " (Leasehold needs a majority of the members, and arbiters don't count. Unavailable: "
                                 + unavailable + ")"
                         : message);
     }

@@ -28,6 +28,9 @@ final class ConditionalSession implements StateSession, StateQueries {
     /** Must exceed the number of concurrent transactions. */
     private static final int MAX_REMEMBERED = 256;
 
+    /** If one of the later writes turns out to be stored, it counts as an external change, and the term ends. */
+    private static final int MAX_UNANSWERED = 4096;
+
     /** The sequence of a write, and that of the state which it replaced. */
     private record Attempt(long own, long replaced) {}
 
@@ -111,7 +114,9 @@ final class ConditionalSession implements StateSession, StateQueries {
     }
 
     private synchronized void sent(StateRecord next) {
-        unanswered.put(next.sequence(), next.entries().hashCode());
+        if (unanswered.size() < MAX_UNANSWERED) {
+            unanswered.put(next.sequence(), next.entries().hashCode());
+        }
     }
 
     private synchronized void acknowledged(StateRecord next, @Nullable StateRecord basis) {

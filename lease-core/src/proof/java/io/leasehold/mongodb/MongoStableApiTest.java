@@ -49,7 +49,8 @@ class MongoStableApiTest {
             }
         };
         return database.connect(
-                MongoReplicaSet.shared().uri(), settings -> settings.serverApi(api).addCommandListener(failures));
+                MongoReplicaSet.shared().uri(),
+                settings -> settings.serverApi(api).addCommandListener(failures));
     }
 
     @Test
@@ -95,7 +96,9 @@ class MongoStableApiTest {
             await().atMost(Duration.ofSeconds(30))
                     .untilAsserted(() -> assertThat(catchThrowable(() -> hurried.open(2, "b", "lease")))
                             .hasMessageContainingAll(
-                                    "transaction of a former leader", "transactionLifetimeLimitSeconds", "strict(false)"));
+                                    "transaction of a former leader",
+                                    "transactionLifetimeLimitSeconds",
+                                    "strict(false)"));
         }
     }
 

@@ -17,27 +17,21 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The state of one term. The fence is in the store: the {@link StateSession} refuses every write once a higher epoch has opened
  * the state. The checks of the term here only make a commit fail sooner. Thread-safe.
  */
 public final class FencedState extends TransactionalState implements SizeLimited {
-    private static final Logger LOG = LoggerFactory.getLogger(FencedState.class);
 
     /** Limited, because the thread holds its connection while it retries, and some writes never succeed. */
     private static final long RETRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
-
-    private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final StateOwner term;
     private final StateSession session;
@@ -170,21 +164,13 @@ public final class FencedState extends TransactionalState implements SizeLimited
     /** Asks until the deadline, which outlasts an election in the database. Renewals may go on, so a ttl is the limit too. */
     private boolean hasCommitted(StateSession.Joined write, boolean committed) {
         Moment begun = term.clock().now();
-        for (boolean warned = false; ; warned = true) {
-            try {
-                return write.ended(committed);
-            } catch (OutcomeUnanswered e) {
-                if (!term.isHeld()
-                        || term.clock().elapsedNsSince(begun) >= term.settings().ttl().toNanos()
-                        || Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
-                if (!warned) {
-                    LOG.warn("The outcome of a transaction isn't known yet; retrying. {}", e.getMessage());
-                }
-            }
-            LockSupport.parkNanos(RETRY_INTERVAL_NS);
-        }
+        return Retry.run(
+                () -> write.ended(committed),
+                failure -> failure instanceof OutcomeUnanswered
+                        && term.isHeld()
+                        && term.clock().elapsedNsSince(begun)
+                                < term.settings().ttl().toNanos(),
+                "The outcome of a transaction isn't known yet");
     }
 
     // Route 3: in a transaction that can't include the state.
@@ -209,24 +195,14 @@ public final class FencedState extends TransactionalState implements SizeLimited
 
     private void commitWithRetries(StateChange change) {
         long begunNs = term.clock().nanoTime();
-        for (boolean warned = false; ; warned = true) {
-            try {
-                requireNotStale("commit");
-                committer.commit(change);
-                return;
-            } catch (StateStoreException e) {
-                if (term.clock().nanoTime() - begunNs > RETRY_TIMEOUT_NS
-                        || Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
-                if (!warned) {
-                    LOG.warn(
-                            "A transaction has committed, but its checkpoint can't be written yet; retrying. {}",
-                            e.getMessage());
-                }
-            }
-            LockSupport.parkNanos(RETRY_INTERVAL_NS);
-        }
+        boolean unused = Retry.run(
+                () -> {
+                    requireNotStale("commit");
+                    committer.commit(change);
+                    return true;
+                },
+                failure -> term.clock().nanoTime() - begunNs <= RETRY_TIMEOUT_NS,
+                "A transaction has committed, but its checkpoint can't be written yet");
     }
 
     /** See {@link io.leasehold.LeaderLease#replaceState}. */
