@@ -21,7 +21,10 @@ final class FencePool {
 
     private static final Logger LOG = LoggerFactory.getLogger(FencePool.class);
 
-    /** Limits the documents of a term. A fence that is used again too early only costs a write conflict. */
+    /**
+     * Limits the documents of a term. A fence that is used again too early costs a write conflict. It also loses
+     * its tag, so a takeover may have to wait until the server ends the lost transaction.
+     */
     private static final int MAX_SET_ASIDE = 64;
 
     private final Fences fences;

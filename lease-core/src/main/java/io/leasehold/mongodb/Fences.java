@@ -239,7 +239,7 @@ final class Fences {
     }
 
     /** The range lets the server use the index on the ids. The character after the slash is the zero. */
-    private Bson ofState() {
+    Bson ofState() {
         return and(gt(ID, state + "/"), lt(ID, state + "0"), eq(STATE, state));
     }
 

@@ -14,6 +14,7 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Updates;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
@@ -55,9 +56,18 @@ final class MongoCollectionCheck {
         this.calls = calls;
     }
 
-    /** @throws LeaseConfigurationException if the collection can't be used */
-    void run() {
-        calls.run("find", () -> collection.find(NO_DOCUMENT).first() == null);
+    /**
+     * @param own selects the store's documents. If there is one, a rule that refuses the samples proves nothing
+     * @throws LeaseConfigurationException if the collection can't be used
+     */
+    void run(Bson own) {
+        boolean isInUse = calls.run(
+                "find",
+                () -> collection
+                                .find(own)
+                                .projection(Projections.include("_id"))
+                                .first()
+                        != null);
         BsonDocument description = calls.<@Nullable BsonDocument>run("listCollections", this::describe);
         if (description != null) {
             requireOrdinary(description);
@@ -65,7 +75,9 @@ final class MongoCollectionCheck {
         calls.run("update", () -> collection.updateOne(NO_DOCUMENT, Updates.unset("none")));
         calls.run("insert", this::insertInvalidDocument);
         try {
-            acceptsSamples = acceptsSamples || calls.run("insert", this::insertSamplesAndAbort);
+            if (!isInUse && !acceptsSamples) {
+                acceptsSamples = calls.run("insert", this::insertSamplesAndAbort);
+            }
         } catch (MongoCalls.Failure e) {
             LOG.debug("Can't try a write to {}; the server may have no transactions", collection.getNamespace(), e);
         }
@@ -87,8 +99,8 @@ final class MongoCollectionCheck {
     }
 
     /** Like {@link #run}, for a collection whose documents are also deleted. */
-    void runWithRemoval() {
-        run();
+    void runWithRemoval(Bson own) {
+        run(own);
         calls.run("remove", () -> collection.deleteOne(NO_DOCUMENT));
     }
 

@@ -173,7 +173,7 @@ final class MongoDocuments implements VersionedStore {
 
     @Override
     public void check(String key) {
-        check.run();
+        check.run(new BsonDocument(ID, new BsonString(key)));
     }
 
     /** An update carries the old and the new value, and may have 16 MiB. */

@@ -52,7 +52,7 @@ final class MongoStateStore implements StateStore {
     public void check() {
         document.check();
         try {
-            server.fencesCheck().runWithRemoval();
+            server.fencesCheck().runWithRemoval(fences.ofState());
         } catch (MongoCalls.Failure e) {
             throw new StateStoreException(
                     "Can't check the fence documents of " + location() + ": " + e.getMessage(), e);

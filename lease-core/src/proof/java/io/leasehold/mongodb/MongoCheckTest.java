@@ -1,6 +1,7 @@
 package io.leasehold.mongodb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -197,6 +198,15 @@ class MongoCheckTest {
         database.stores().state("orders").check();
 
         assertThat(database.collection().countDocuments()).isZero();
+    }
+
+    @Test
+    void aValidatorThatHasAcceptedTheRealDocumentsPasses() {
+        database.database().runCommand(Document.parse("{create: 'leasehold', validator: {_id: 'states/orders'}}"));
+        database.database().runCommand(Document.parse("{create: 'leasehold_fences', validator: {holder: 'a'}}"));
+        database.stores().state("orders").open(1, "a", "lease");
+
+        assertThatNoException().isThrownBy(database.stores().state("orders")::check);
     }
 
     @Test

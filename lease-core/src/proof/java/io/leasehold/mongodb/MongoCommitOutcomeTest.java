@@ -120,7 +120,8 @@ class MongoCommitOutcomeTest {
             time.pass(RENEW);
             await().until(() -> !renewalsSucceed
                     || ended.isDone()
-                    || leader.current().orElseThrow().remaining().compareTo(TTL.minus(RENEW)) > 0);
+                    || leader.current().stream()
+                            .allMatch(term -> term.remaining().compareTo(TTL.minus(RENEW)) > 0));
         }
 
         await().until(ended::isDone);

@@ -52,6 +52,7 @@ class MongoFenceUpdateTest {
                     .isInstanceOf(StateStoreException.class)
                     .hasMessageContaining("Timeout");
 
+            assertThat(proxy.holdsRequests()).isTrue();
             transaction.rollBack();
             proxy.deliver();
             await().ignoreExceptions().untilAsserted(() -> state.write(setting("other", "x")));
