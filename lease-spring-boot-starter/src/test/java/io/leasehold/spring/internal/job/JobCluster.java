@@ -40,12 +40,18 @@ public final class JobCluster implements AutoCloseable {
     /** Long, because the store's timeout is half of it. */
     private static final Duration RENEW_INTERVAL = Duration.ofSeconds(20);
 
-    private static final Class<?>[] AUTO_CONFIGURATIONS = Configurations.getClasses(
-            StarterAutoConfigurations.all(),
-            AutoConfigurations.of(
-                    DataSourceAutoConfiguration.class,
-                    DataSourceTransactionManagerAutoConfiguration.class,
-                    TransactionAutoConfiguration.class));
+    /**
+     * A class of its own, so that {@link #at} doesn't load them. Spring uses the thread's class loader for that, which is
+     * that of another release in the compatibility tests.
+     */
+    private static final class Loaded {
+        static final Class<?>[] AUTO_CONFIGURATIONS = Configurations.getClasses(
+                StarterAutoConfigurations.all(),
+                AutoConfigurations.of(
+                        DataSourceAutoConfiguration.class,
+                        DataSourceTransactionManagerAutoConfiguration.class,
+                        TransactionAutoConfiguration.class));
+    }
 
     private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
     private final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url, "sa", ""));
@@ -163,7 +169,7 @@ public final class JobCluster implements AutoCloseable {
         context.registerBean("job", beans[0]);
         List.of(beans).subList(1, beans.length).forEach(context::register);
         context.register(Scheduling.class);
-        context.register(AUTO_CONFIGURATIONS);
+        context.register(Loaded.AUTO_CONFIGURATIONS);
         return context;
     }
 
