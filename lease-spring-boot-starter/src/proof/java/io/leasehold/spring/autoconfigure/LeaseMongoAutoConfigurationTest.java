@@ -1,6 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,14 +15,11 @@ import io.leasehold.spring.autoconfigure.internal.mongodb.MongoStoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -37,7 +33,6 @@ import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfigur
 import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 
@@ -221,7 +216,7 @@ class LeaseMongoAutoConfigurationTest {
 
     @Test
     void theCheckPassesWithoutWriting() {
-        assertThat(check(springData))
+        assertThat(CheckOutput.of(springData))
                 .contains("pass  lease at mongodb:" + database, "pass  state at mongodb:" + database, "exit 0");
         try (MongoClient client = server.newClient()) {
             assertThat(client.getDatabase(database).listCollectionNames()).isEmpty();
@@ -230,25 +225,10 @@ class LeaseMongoAutoConfigurationTest {
 
     @Test
     void theCheckFailsWithAWrongPassword() {
-        assertThat(check(boot.withPropertyValues(
+        assertThat(CheckOutput.of(boot.withPropertyValues(
                         "lease.mongodb.database=" + database,
                         "spring.mongodb.uri=" + server.uri("dummy", "wrong-dummy"))))
                 .contains("fail  lease at mongodb:" + database, "refused the client's credentials", "exit 1")
                 .doesNotContain("wrong-dummy");
-    }
-
-    /** Returns the output and the exit code. */
-    private static String check(ApplicationContextRunner runner) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        PrintStream printer = new PrintStream(out, true, UTF_8);
-        IntConsumer exit = status -> {
-            printer.println("exit " + status);
-            throw new IllegalStateException("The process has ended");
-        };
-        runner.withPropertyValues("lease.check=")
-                .withInitializer(context -> ((GenericApplicationContext) context)
-                        .registerBean(StoreCheck.class, () -> new StoreCheck(context, printer, exit)))
-                .run(context -> assertThat(context).hasFailed());
-        return out.toString(UTF_8);
     }
 }
