@@ -34,7 +34,10 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
         afterName = {
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.XADataSourceAutoConfiguration",
-            "org.springframework.boot.jdbc.autoconfigure.JndiDataSourceAutoConfiguration"
+            "org.springframework.boot.jdbc.autoconfigure.JndiDataSourceAutoConfiguration",
+            "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+            "org.springframework.boot.autoconfigure.jdbc.XADataSourceAutoConfiguration",
+            "org.springframework.boot.autoconfigure.jdbc.JndiDataSourceAutoConfiguration"
         })
 @ConditionalOnClass(DependsOnDatabaseInitialization.class)
 @ConditionalOnBean(DataSource.class)

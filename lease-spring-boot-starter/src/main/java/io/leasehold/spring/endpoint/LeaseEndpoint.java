@@ -33,6 +33,8 @@ import org.springframework.util.MimeType;
  * it also makes this instance step down. Reading costs no I/O.
  */
 @WebEndpoint(id = LeaseEndpoint.ID, defaultAccess = Access.READ_ONLY)
+// Spring Boot 3 recognizes an optional parameter only by Spring's own, deprecated annotation.
+@SuppressWarnings({"deprecation", "MultipleNullnessAnnotations"})
 final class LeaseEndpoint {
     static final String ID = "lease";
 
@@ -91,7 +93,7 @@ final class LeaseEndpoint {
      * have the page's path, so the same access rules and proxy routes apply to them.
      */
     @ReadOperation(produces = "text/html;charset=UTF-8")
-    WebEndpointResponse<Resource> page(@Selector String view, @Nullable String file) {
+    WebEndpointResponse<Resource> page(@Selector String view, @org.springframework.lang.Nullable @Nullable String file) {
         String extension = file == null ? "html" : file;
         String type = PAGE_FILES.get(extension);
         if (!view.equals("ui") || type == null) {
@@ -109,7 +111,7 @@ final class LeaseEndpoint {
      *     part again
      */
     @WriteOperation
-    WebEndpointResponse<Answer> stepDown(@Selector String name, @Nullable String rest) {
+    WebEndpointResponse<Answer> stepDown(@Selector String name, @org.springframework.lang.Nullable @Nullable String rest) {
         LeaderLease lease = find(lifecycles, name);
         if (lease == null) {
             return Answer.unknown(name);

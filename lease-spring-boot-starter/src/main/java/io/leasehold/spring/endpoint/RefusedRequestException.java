@@ -7,6 +7,10 @@ import tools.jackson.databind.json.JsonMapper;
 final class RefusedRequestException extends Exception {
     private static final long serialVersionUID = 1L;
 
+    /** The name of the constant in {@link HttpStatus} depends on Spring's version. */
+    private static final int CONTENT_TOO_LARGE = 413;
+
+
     private final HttpStatus status;
 
     private RefusedRequestException(HttpStatus status, String message) {
@@ -19,7 +23,7 @@ final class RefusedRequestException extends Exception {
     }
 
     static RefusedRequestException tooLarge(String message) {
-        return new RefusedRequestException(HttpStatus.CONTENT_TOO_LARGE, message);
+        return new RefusedRequestException(HttpStatus.valueOf(CONTENT_TOO_LARGE), message);
     }
 
     HttpStatus status() {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.endpoint;
 
+import org.springframework.http.server.RequestPath;
 import io.leasehold.spring.endpoint.EndpointRoutes.Route;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -57,12 +58,16 @@ final class ServletRequestFilter implements Filter {
         if (route != null || (!path.isEmpty() && request.getRequestURI().equals(request.getContextPath() + path))) {
             return route;
         }
+        RequestPath cached = (RequestPath) request.getAttribute(ServletRequestPathUtils.PATH_ATTRIBUTE);
         try {
+            // Early releases of Spring 6.2 can't parse a path without caching it.
             return routes.find(
-                    request.getMethod(), ServletRequestPathUtils.parse(request).pathWithinApplication());
+                    request.getMethod(), ServletRequestPathUtils.parseAndCache(request).pathWithinApplication());
         } catch (IllegalArgumentException e) {
             // Spring MVC finds no handler for such a path either.
             return null;
+        } finally {
+            ServletRequestPathUtils.setParsedRequestPath(cached, request);
         }
     }
 

@@ -1,37 +1,69 @@
 package io.leasehold.spring.health;
 
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseStatus;
+import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.partition.Partitions;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.health.HealthReport.Status;
 import io.leasehold.spring.internal.FencingStatus;
-import java.util.List;
-import java.util.Objects;
+import io.leasehold.spring.internal.stream.Streams;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.springframework.boot.health.contributor.CompositeHealthContributor;
-import org.springframework.boot.health.contributor.Health;
-import org.springframework.boot.health.contributor.HealthContributor;
-import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.beans.factory.BeanFactory;
 
-/** The health of the only lease, or that of each of several. */
+/** The health checks of an application's leases, by the lease's name. They apply to every version of Spring Boot. */
 final class HealthOfLeases {
 
     private HealthOfLeases() {}
 
-    static <T> HealthContributor of(List<T> leases, Function<T, String> name, Function<T, HealthIndicator> health) {
-        return leases.size() == 1
-                ? health.apply(leases.get(0))
-                : CompositeHealthContributor.fromMap(leases.stream().collect(Collectors.toMap(name, health)));
+    static Map<String, Supplier<HealthReport>> leases(BeanFactory beans) {
+        return byName(
+                beans,
+                LeaderLifecycle.class,
+                lifecycle -> lifecycle.lease().settings().name(),
+                lifecycle -> withFencing(new LeaseHealth(lifecycle), beans));
+    }
+
+    static Map<String, Supplier<HealthReport>> partitions(BeanFactory beans) {
+        Streams streams = beans.getBeanProvider(Streams.class).getIfAvailable();
+        return byName(
+                beans,
+                Partitions.class,
+                Partitions::name,
+                partitions -> withFencing(new PartitionsHealth(partitions, streams), beans));
+    }
+
+    static <T> Map<String, T> leaders(BeanFactory beans, Function<LeaderLease, T> check) {
+        return byName(beans, LeaderLease.class, lease -> lease.settings().name(), check);
+    }
+
+    /** UP on the leader until its term begins to end, and OUT_OF_SERVICE otherwise. */
+    static HealthReport leader(LeaderLease lease) {
+        LeaseStatus status = lease.status();
+        return new HealthReport()
+                .status(status.phase() == Phase.HOLDING && lease.isHeld() ? Status.UP : Status.OUT_OF_SERVICE)
+                .withDetail("name", lease.settings().name())
+                .withDetail("role", status.role());
+    }
+
+    private static <B, T> Map<String, T> byName(
+            BeanFactory beans, Class<B> type, Function<B, String> name, Function<B, T> check) {
+        return beans.getBeanProvider(type).stream().collect(Collectors.toMap(name, check));
     }
 
     /** Adds the detail {@code transactions} if the application has Spring's transaction support. */
-    static HealthIndicator withFencing(HealthIndicator indicator, @Nullable FencingStatus fencing) {
+    private static Supplier<HealthReport> withFencing(Supplier<HealthReport> check, BeanFactory beans) {
+        FencingStatus fencing = beans.getBeanProvider(FencingStatus.class).getIfAvailable();
         if (fencing == null) {
-            return indicator;
+            return check;
         }
         return () -> {
-            Health health = Objects.requireNonNull(indicator.health());
-            Health.Builder builder = Health.status(health.getStatus()).withDetails(health.getDetails());
-            fencing.describe().ifPresent(text -> builder.withDetail("transactions", text));
-            return builder.build();
+            HealthReport report = check.get();
+            fencing.describe().ifPresent(text -> report.withDetail("transactions", text));
+            return report;
         };
     }
 }

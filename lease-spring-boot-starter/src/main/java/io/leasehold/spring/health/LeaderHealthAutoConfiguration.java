@@ -1,8 +1,9 @@
 package io.leasehold.spring.health;
 
+import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
+import org.springframework.beans.factory.BeanFactory;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -26,24 +27,19 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean(LeaderLease.class)
 @SuppressWarnings("deprecation")
 final class LeaderHealthAutoConfiguration {
-    private static final String GROUP = "leader";
-
-    /** Not the group's name: Spring Boot wants no two things of one name below the endpoint. */
-    private static final String CONTRIBUTOR = "leaseLeader";
 
     LeaderHealthAutoConfiguration() {}
 
     /** Of several leases it has one part for each, by its name, and is UP as a whole where all are held. */
-    @Bean(CONTRIBUTOR + "HealthIndicator")
-    @ConditionalOnMissingBean(name = CONTRIBUTOR + "HealthIndicator")
-    HealthContributor leaderHealthIndicator(ObjectProvider<LeaderLease> leases) {
-        return HealthOfLeases.of(
-                leases.stream().toList(), lease -> lease.settings().name(), LeaderHealthIndicator::new);
+    @Bean(LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
+    @ConditionalOnMissingBean(name = LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
+    HealthContributor leaderHealthIndicator(BeanFactory beans) {
+        return Boot4Health.combine(HealthOfLeases.leaders(beans, LeaderHealthIndicator::new));
     }
 
     @Bean
     @ConditionalOnMissingBean(name = "leaderHealthGroups")
     HealthEndpointGroupsPostProcessor leaderHealthGroups() {
-        return groups -> new LeaderHealthGroups(groups, GROUP, CONTRIBUTOR);
+        return groups -> LeaderHealthGroups.addTo(groups, HealthEndpointGroups.class);
     }
 }

@@ -1,100 +1,95 @@
 package io.leasehold.spring.health;
 
+import java.lang.reflect.Method;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.actuate.endpoint.SecurityContext;
-import org.springframework.boot.health.actuate.endpoint.AdditionalHealthEndpointPath;
-import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
-import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
-import org.springframework.boot.health.actuate.endpoint.HttpCodeStatusMapper;
-import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
- * Keeps one contributor out of the application's own health, and puts it, alone, into a group: a standby is in good health
- * although it is out of service. Groups that name the contributor, or are named like this one, are left as they are.
+ * Adds the health group {@code leader}, and keeps its contributor out of the application's own health, because a standby is healthy.
+ * Groups that name the contributor, or are named {@code leader}, stay as they are.
+ *
+ * <p>Wraps Spring Boot's {@code HealthEndpointGroups} in a proxy, because that interface moved in version 4.
  */
-final class LeaderHealthGroups implements HealthEndpointGroups {
+final class LeaderHealthGroups {
+    /** Differs from the group's name, because Spring Boot requires unique names below the endpoint. */
+    static final String CONTRIBUTOR = "leaseLeader";
+
+    private static final String GROUP = "leader";
+
     /** A name that no group lists. */
     private static final String ANY = LeaderHealthGroups.class.getName();
 
-    private final HealthEndpointGroups groups;
-    private final String name;
-    private final String contributor;
-    private final HealthEndpointGroup primary;
-    private final HealthEndpointGroup leader;
+    private final Object groups;
+    private final Class<?> groupType;
+    private final Object primary;
+    private final Object leader;
 
-    /**
-     * The given groups and one more.
-     *
-     * @param groups the application's groups
-     * @param name the name of the group
-     * @param contributor the name of the contributor, which must be another
-     */
-    LeaderHealthGroups(HealthEndpointGroups groups, String name, String contributor) {
+    private LeaderHealthGroups(Object groups, Method getPrimary) {
         this.groups = groups;
-        this.name = name;
-        this.contributor = contributor;
-        this.primary = new Group(groups.getPrimary(), contributor, false);
-        this.leader = new Group(groups.getPrimary(), contributor, true);
+        this.groupType = getPrimary.getReturnType();
+        Object original = Objects.requireNonNull(ReflectionUtils.invokeMethod(getPrimary, groups));
+        this.primary = withoutContributor(original);
+        this.leader = withOnlyContributor(original);
     }
 
-    @Override
-    public HealthEndpointGroup getPrimary() {
-        return primary;
+    /** @param type the interface {@code HealthEndpointGroups} */
+    static <T> T addTo(Object groups, Class<T> type) {
+        LeaderHealthGroups extended = new LeaderHealthGroups(groups, ClassUtils.getMethod(type, "getPrimary"));
+        return Proxies.implement(type, extended::invoke);
     }
 
-    @Override
-    public Set<String> getNames() {
-        Set<String> names = new LinkedHashSet<>(groups.getNames());
-        names.add(name);
+    private @Nullable Object invoke(Method method, Object[] arguments) {
+        Object configured = ReflectionUtils.invokeMethod(method, groups, arguments);
+        return switch (method.getName()) {
+            case "getPrimary" -> primary;
+            case "getNames" -> names((Set<?>) Objects.requireNonNull(configured));
+            case "get" -> group((String) arguments[0], configured);
+            default -> configured;
+        };
+    }
+
+    private static Set<Object> names(Set<?> configured) {
+        Set<Object> names = new LinkedHashSet<>(configured);
+        names.add(GROUP);
         return names;
     }
 
-    @Override
-    public @Nullable HealthEndpointGroup get(String group) {
-        HealthEndpointGroup configured = groups.get(group);
-        if (group.equals(name)) {
+    private @Nullable Object group(String name, @Nullable Object configured) {
+        if (name.equals(GROUP)) {
             return configured == null ? leader : configured;
         }
-        // A group that has everything has not asked for the contributor.
-        return configured == null || !configured.isMember(ANY) ? configured : new Group(configured, contributor, false);
+        // A group that includes everything hasn't asked for the contributor.
+        return configured != null && includesEverything(configured) ? withoutContributor(configured) : configured;
     }
 
-    /** The given group without the contributor, or with nothing else. */
-    private record Group(HealthEndpointGroup primary, String contributor, boolean alone)
-            implements HealthEndpointGroup {
+    private boolean includesEverything(Object group) {
+        Method isMember = ClassUtils.getMethod(groupType, "isMember", String.class);
+        return Objects.equals(ReflectionUtils.invokeMethod(isMember, group, ANY), true);
+    }
 
-        @Override
-        public boolean isMember(String member) {
-            boolean leads = member.equals(contributor) || member.startsWith(contributor + "/");
-            return alone ? leads : !leads && primary.isMember(member);
-        }
+    private Object withoutContributor(Object group) {
+        return Proxies.implement(
+                groupType,
+                (method, arguments) -> method.getName().equals("isMember") && isContributor((String) arguments[0])
+                        ? Boolean.FALSE
+                        : ReflectionUtils.invokeMethod(method, group, arguments));
+    }
 
-        @Override
-        public boolean showComponents(SecurityContext security) {
-            return alone || primary.showComponents(security);
-        }
+    /** Has the settings of the given group, except for its additional path. */
+    private Object withOnlyContributor(Object group) {
+        return Proxies.implement(groupType, (method, arguments) -> switch (method.getName()) {
+            case "isMember" -> isContributor((String) arguments[0]);
+            case "showComponents" -> true;
+            case "getAdditionalPath" -> null;
+            default -> ReflectionUtils.invokeMethod(method, group, arguments);
+        });
+    }
 
-        @Override
-        public boolean showDetails(SecurityContext security) {
-            return primary.showDetails(security);
-        }
-
-        @Override
-        public StatusAggregator getStatusAggregator() {
-            return primary.getStatusAggregator();
-        }
-
-        @Override
-        public HttpCodeStatusMapper getHttpCodeStatusMapper() {
-            return primary.getHttpCodeStatusMapper();
-        }
-
-        /** A path of its own beside the actuator's belongs to the primary group alone. */
-        @Override
-        public @Nullable AdditionalHealthEndpointPath getAdditionalPath() {
-            return alone ? null : primary.getAdditionalPath();
-        }
+    private static boolean isContributor(String member) {
+        return member.equals(CONTRIBUTOR) || member.startsWith(CONTRIBUTOR + "/");
     }
 }

@@ -1,8 +1,6 @@
 package io.leasehold.spring.health;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.LeaseStatus;
-import io.leasehold.LeaseStatus.Phase;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
@@ -10,7 +8,8 @@ import org.springframework.boot.health.contributor.Health;
  * Tells who leads, for a load balancer that is to reach the holder only: UP there until its surrender begins, OUT_OF_SERVICE
  * anywhere else. Costs no I/O. Safe for use by several threads.
  *
- * <p>Not guaranteed: that a request which was sent here on the strength of it arrives while the lease is still held.
+ * <p>Not guaranteed: that a request which was sent here on the strength of it arrives while the lease is still held. This class needs
+ * Spring Boot 4.
  */
 public final class LeaderHealthIndicator extends AbstractHealthIndicator {
     private final LeaderLease lease;
@@ -28,12 +27,6 @@ public final class LeaderHealthIndicator extends AbstractHealthIndicator {
 
     @Override
     protected void doHealthCheck(Health.Builder builder) {
-        LeaseStatus status = lease.status();
-        builder.withDetail("name", lease.settings().name()).withDetail("role", status.role());
-        if (status.phase() == Phase.HOLDING && lease.isHeld()) {
-            builder.up();
-        } else {
-            builder.outOfService();
-        }
+        Boot4Health.copy(HealthOfLeases.leader(lease), builder);
     }
 }

@@ -1,11 +1,9 @@
 package io.leasehold.spring.health;
 
+import org.springframework.beans.factory.BeanFactory;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.internal.FencingStatus;
-import io.leasehold.spring.internal.stream.Streams;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -27,12 +25,8 @@ final class LeaseHealthAutoConfiguration {
     @ConditionalOnBean(LeaderLifecycle.class)
     @ConditionalOnMissingBean(name = "leaseHealthIndicator")
     @ConditionalOnEnabledHealthIndicator("lease")
-    HealthContributor leaseHealthIndicator(
-            ObjectProvider<LeaderLifecycle> lifecycles, ObjectProvider<FencingStatus> fencing) {
-        return HealthOfLeases.of(
-                lifecycles.stream().toList(),
-                lifecycle -> lifecycle.lease().settings().name(),
-                lifecycle -> HealthOfLeases.withFencing(new LeaseHealthIndicator(lifecycle), fencing.getIfAvailable()));
+    HealthContributor leaseHealthIndicator(BeanFactory beans) {
+        return Boot4Health.of(HealthOfLeases.leases(beans));
     }
 
     /** The component is {@code partitions}; with several such leases it has one part for each, by its name. */
@@ -40,12 +34,7 @@ final class LeaseHealthAutoConfiguration {
     @ConditionalOnBean(Partitions.class)
     @ConditionalOnMissingBean(name = "partitionsHealthIndicator")
     @ConditionalOnEnabledHealthIndicator("lease")
-    HealthContributor partitionsHealthIndicator(
-            ObjectProvider<Partitions> all, ObjectProvider<Streams> streams, ObjectProvider<FencingStatus> fencing) {
-        return HealthOfLeases.of(
-                all.stream().toList(),
-                Partitions::name,
-                partitions -> HealthOfLeases.withFencing(
-                        new PartitionsHealthIndicator(partitions, streams.getIfAvailable()), fencing.getIfAvailable()));
+    HealthContributor partitionsHealthIndicator(BeanFactory beans) {
+        return Boot4Health.of(HealthOfLeases.partitions(beans));
     }
 }

@@ -1,5 +1,8 @@
 package io.leasehold.spring.rabbit;
 
+import java.lang.reflect.Method;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.util.ReflectionUtils;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
@@ -10,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.amqp.core.MessageListener;
-import org.springframework.amqp.core.MessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -33,6 +35,10 @@ final class LeaseRabbitAutoConfiguration {
             "org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer",
             LeaseRabbitAutoConfiguration.class.getClassLoader());
 
+    /** Returns the containers' interface, which moved to another package in Spring AMQP 4.1. */
+    private static final Method CONTAINER_BY_ID =
+            ClassUtils.getMethod(RabbitListenerEndpointRegistry.class, "getListenerContainer", String.class);
+
     @Bean
     @ConditionalOnMissingBean(name = "leaseRabbitHandlers")
     ListenerBeans leaseRabbitHandlers(ConfigurableListableBeanFactory beans) {
@@ -49,8 +55,7 @@ final class LeaseRabbitAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean(name = "leaseRabbitListeners")
     ListenerSource leaseRabbitListeners(ListableBeanFactory context, ConsumerFailures failures) {
-        Map<String, MessageListenerContainer> beans =
-                context.getBeansOfType(MessageListenerContainer.class, false, false);
+        Map<String, ?> beans = context.getBeansOfType(CONTAINER_BY_ID.getReturnType(), false, false);
         Collection<RabbitListenerEndpointRegistry> registries = context.getBeansOfType(
                         RabbitListenerEndpointRegistry.class, false, false)
                 .values();
@@ -58,11 +63,12 @@ final class LeaseRabbitAutoConfiguration {
                 registries.stream()
                         .flatMap(registry -> registry.getListenerContainerIds().stream()
                                 .map(id -> adapt(
-                                        id, Objects.requireNonNull(registry.getListenerContainer(id)), failures))),
+                                        id, Objects.requireNonNull(ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id)), failures))),
                 beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures)));
     }
 
-    private static ListenerContainer adapt(String name, MessageListenerContainer container, ConsumerFailures failures) {
+    private static ListenerContainer adapt(String name, Object found, ConsumerFailures failures) {
+        SmartLifecycle container = (SmartLifecycle) found;
         if (container instanceof AbstractMessageListenerContainer known) {
             return new RabbitContainer(name, known, failures);
         }

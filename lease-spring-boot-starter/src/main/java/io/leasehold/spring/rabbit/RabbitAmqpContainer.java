@@ -1,5 +1,6 @@
 package io.leasehold.spring.rabbit;
 
+import org.springframework.context.SmartLifecycle;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.AsyncListeners;
@@ -9,7 +10,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.MessageListener;
-import org.springframework.amqp.core.MessageListenerContainer;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -29,7 +29,7 @@ final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwn
         this.failures = failures;
     }
 
-    static ListenerContainer of(String name, MessageListenerContainer container, ConsumerFailures failures) {
+    static ListenerContainer of(String name, SmartLifecycle container, ConsumerFailures failures) {
         return container instanceof RabbitAmqpListenerContainer known
                 ? new RabbitAmqpContainer(name, known, failures)
                 : new ListenerContainer(name, container);

@@ -1,5 +1,7 @@
 package io.leasehold.spring.redis;
 
+import io.leasehold.store.LeaseConfigurationException;
+import org.springframework.util.ClassUtils;
 import io.leasehold.spring.GuardedRedisMessageListenerContainer;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.OptionalContainer;
@@ -11,6 +13,9 @@ import org.springframework.data.redis.listener.RedisMessageListenerContainer;
  */
 @SuppressWarnings("deprecation")
 final class RedisChannelContainer extends ListenerContainer implements OptionalContainer {
+    private static final boolean HAS_AUTO_STARTUP_SETTER =
+            ClassUtils.hasMethod(RedisMessageListenerContainer.class, "setAutoStartup", boolean.class);
+
     private final RedisMessageListenerContainer container;
 
     RedisChannelContainer(String name, RedisMessageListenerContainer container) {
@@ -20,7 +25,14 @@ final class RedisChannelContainer extends ListenerContainer implements OptionalC
 
     @Override
     protected void holdBack() {
-        container.setAutoStartup(false);
+        if (HAS_AUTO_STARTUP_SETTER) {
+            container.setAutoStartup(false);
+        } else if (container.isAutoStartup()) {
+            throw new LeaseConfigurationException(
+                    "'" + name() + "' is to follow the lease, but starts by itself. Spring Data Redis 3, which comes with Spring"
+                            + " Boot 3.5, has no setting to prevent that.",
+                    "Create the bean as a subclass of RedisMessageListenerContainer whose isAutoStartup() returns false.");
+        }
         if (container instanceof GuardedRedisMessageListenerContainer guarded) {
             guarded.guardWith(this);
         }

@@ -1,11 +1,9 @@
 package io.leasehold.spring.sqs;
 
+import org.springframework.util.ClassUtils;
 import io.awspring.cloud.sqs.listener.ContainerOptions;
 import io.awspring.cloud.sqs.listener.ContainerOptionsBuilder;
-import io.awspring.cloud.sqs.listener.IdentifiableContainerComponent;
 import io.awspring.cloud.sqs.listener.SqsContainerOptions;
-import io.awspring.cloud.sqs.listener.backpressure.BackPressureHandler;
-import io.awspring.cloud.sqs.listener.backpressure.BatchAwareBackPressureHandler;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -20,6 +18,10 @@ final class StopOptions {
     /** The shortest long poll. A poll can't be abandoned: SQS would hide the messages that it still gets, and count them. */
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
 
+    /** False with Spring Cloud AWS 3, where only a longer timeout lets the running messages finish. */
+    private static final boolean HAS_HANDLER_FACTORY =
+            ClassUtils.hasMethod(ContainerOptions.class, "getBackPressureHandlerFactory");
+
     private StopOptions() {}
 
     /** @param awaitMessages waits for the running messages, and returns whether there were any */
@@ -27,17 +29,16 @@ final class StopOptions {
             String listener,
             ContainerOptions<?, ?> options,
             ContainerOptionsBuilder<?, ?> changed,
+            Duration stepDownTimeout,
             BooleanSupplier awaitMessages) {
         acknowledgeAtOnce(listener, options, changed);
         shortenPolls(listener, options, changed);
         if (options.getListenerShutdownTimeout().equals(DEFAULTS.getListenerShutdownTimeout())) {
-            changed.backPressureHandlerFactory(current -> {
-                BackPressureHandler handler =
-                        options.getBackPressureHandlerFactory().createBackPressureHandler(current);
-                return handler instanceof BatchAwareBackPressureHandler known
-                        ? new FullDrain(known, awaitMessages)
-                        : handler;
-            });
+            if (HAS_HANDLER_FACTORY) {
+                FullDrain.apply(options, changed, awaitMessages);
+            } else if (stepDownTimeout.compareTo(options.getListenerShutdownTimeout()) > 0) {
+                changed.listenerShutdownTimeout(stepDownTimeout);
+            }
         }
     }
 
@@ -70,47 +71,6 @@ final class StopOptions {
                             + " faster one, remove that option",
                     listener,
                     timeout);
-        }
-    }
-
-    /** Outlasts the container's timeout while messages run. The container would interrupt them, and drop their acknowledgements. */
-    private record FullDrain(BatchAwareBackPressureHandler handler, BooleanSupplier awaitMessages)
-            implements BatchAwareBackPressureHandler, IdentifiableContainerComponent {
-
-        @Override
-        public boolean drain(Duration timeout) {
-            boolean drained = handler.drain(timeout);
-            while (!drained && awaitMessages.getAsBoolean()) {
-                drained = handler.drain(timeout);
-            }
-            return drained;
-        }
-
-        @Override
-        public int requestBatch() throws InterruptedException {
-            return handler.requestBatch();
-        }
-
-        @Override
-        public int request(int amount) throws InterruptedException {
-            return handler.request(amount);
-        }
-
-        @Override
-        public void release(int amount, ReleaseReason reason) {
-            handler.release(amount, reason);
-        }
-
-        @Override
-        public void setId(String id) {
-            if (handler instanceof IdentifiableContainerComponent identifiable) {
-                identifiable.setId(id);
-            }
-        }
-
-        @Override
-        public String getId() {
-            return handler instanceof IdentifiableContainerComponent identifiable ? identifiable.getId() : "";
         }
     }
 }

@@ -1,30 +1,57 @@
 package io.leasehold.spring.autoconfigure.internal.mongodb;
 
+import java.util.List;
+import com.mongodb.ConnectionString;
+import org.springframework.util.ReflectionUtils;
 import io.leasehold.store.LeaseConfigurationException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
-import org.springframework.boot.mongodb.autoconfigure.MongoProperties;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 import org.springframework.util.ClassUtils;
 
-/** Finds the application's database. Each optional library has a nested class, which is loaded only if the library is present. */
+/** Finds the application's database. Spring Data is optional, so only a nested class refers to it. */
 final class ApplicationDatabase {
+
+    /** Those of Spring Boot 4 and 3. */
+    private static final List<String> BOOT_PACKAGES =
+            List.of("org.springframework.boot.mongodb.autoconfigure.", "org.springframework.boot.autoconfigure.mongo.");
 
     private ApplicationDatabase() {}
 
     static String name(BeanFactory beans) {
         String name =
                 isPresent("org.springframework.data.mongodb.MongoDatabaseFactory") ? SpringData.name(beans) : null;
-        if (name == null && isPresent("org.springframework.boot.mongodb.autoconfigure.MongoProperties")) {
-            name = SpringBoot.name(beans);
+        if (name == null) {
+            name = ofSpringBoot(beans);
         }
         if (name == null) {
             throw unknown("the application names no MongoDB database");
         }
         return name;
+    }
+
+    /** In the order that Spring Boot uses for its own factory. */
+    private static @Nullable String ofSpringBoot(BeanFactory beans) {
+        if (bootProperty(beans, "MongoProperties", "getDatabase") instanceof String name) {
+            return name;
+        }
+        return bootProperty(beans, "MongoConnectionDetails", "getConnectionString") instanceof ConnectionString uri
+                ? uri.getDatabase()
+                : null;
+    }
+
+    /** Null if there is no unique bean of that type. */
+    private static @Nullable Object bootProperty(BeanFactory beans, String type, String getter) {
+        for (String bootPackage : BOOT_PACKAGES) {
+            if (isPresent(bootPackage + type)) {
+                Class<?> found = ClassUtils.resolveClassName(bootPackage + type, ApplicationDatabase.class.getClassLoader());
+                Object bean = beans.getBeanProvider(found).getIfUnique();
+                return bean == null ? null : ReflectionUtils.invokeMethod(ClassUtils.getMethod(found, getter), bean);
+            }
+        }
+        return null;
     }
 
     private static boolean isPresent(String type) {
@@ -53,20 +80,6 @@ final class ApplicationDatabase {
                         + factory.getClass().getName() + ", whose database may depend on the thread or tenant");
             }
             return factory.getMongoDatabase().getName();
-        }
-    }
-
-    private static final class SpringBoot {
-        /** In the order that Spring Boot uses for its own factory. */
-        static @Nullable String name(BeanFactory beans) {
-            MongoProperties properties =
-                    beans.getBeanProvider(MongoProperties.class).getIfUnique();
-            if (properties != null && properties.getDatabase() != null) {
-                return properties.getDatabase();
-            }
-            MongoConnectionDetails details =
-                    beans.getBeanProvider(MongoConnectionDetails.class).getIfUnique();
-            return details == null ? null : details.getConnectionString().getDatabase();
         }
     }
 }

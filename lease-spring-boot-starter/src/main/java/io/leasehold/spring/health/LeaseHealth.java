@@ -1,5 +1,7 @@
 package io.leasehold.spring.health;
 
+import java.util.function.Supplier;
+import io.leasehold.spring.health.HealthReport.Status;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.spring.LeaderLifecycle;
@@ -11,9 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import org.springframework.boot.health.contributor.AbstractHealthIndicator;
-import org.springframework.boot.health.contributor.Health;
-import org.springframework.boot.health.contributor.Status;
 
 /**
  * The health of a lease in this process. A standby is well: UP. Details tell the role, the epoch, the own holder id and
@@ -24,50 +23,52 @@ import org.springframework.boot.health.contributor.Status;
  * not be started; listeners have not stopped in time. UNKNOWN: a standby cannot read the lease, or this process does not contend. Also UNKNOWN:
  * the leader is {@linkplain LeaderLifecycle#isDegraded() degraded}, because a restart by a probe would only interrupt its other work.
  */
-final class LeaseHealthIndicator extends AbstractHealthIndicator {
+final class LeaseHealth implements Supplier<HealthReport> {
     private final LeaderLease lease;
     private final LeaderLifecycle lifecycle;
 
     /** The health of one lease and of what follows it. */
-    LeaseHealthIndicator(LeaderLifecycle lifecycle) {
+    LeaseHealth(LeaderLifecycle lifecycle) {
         this.lease = lifecycle.lease();
         this.lifecycle = lifecycle;
     }
 
     @Override
-    protected void doHealthCheck(Health.Builder builder) {
+    public HealthReport get() {
+        HealthReport report = new HealthReport();
         LeaseStatus status = lease.status();
         ListenersStatus work = lifecycle.listeners();
-        describe(builder, status, work);
+        describe(report, status, work);
         switch (status.phase()) {
-            case STANDBY -> standby(builder, status);
-            case HOLDING -> holder(builder, status, work);
-            case DRAINING -> draining(builder, status);
-            case CLOSED -> builder.unknown().withDetail("reason", "not taking part in the election");
+            case STANDBY -> standby(report, status);
+            case HOLDING -> holder(report, status, work);
+            case DRAINING -> draining(report, status);
+            case CLOSED -> report.status(Status.UNKNOWN).withDetail("reason", "not taking part in the election");
         }
         if (work.stage() == Stage.STOP_NOT_CONFIRMED) {
-            builder.down().withDetail("reason", "stop not confirmed").withDetail("running", work.running());
+            report.status(Status.DOWN).withDetail("reason", "stop not confirmed").withDetail("running", work.running());
         }
         if (status.stateFailure() != null) {
-            builder.down().withDetail("reason", status.stateFailure());
+            report.status(Status.DOWN).withDetail("reason", status.stateFailure());
         }
+        return report;
     }
 
-    private void describe(Health.Builder builder, LeaseStatus status, ListenersStatus work) {
-        builder.withDetail("name", lease.settings().name())
+    private void describe(HealthReport report, LeaseStatus status, ListenersStatus work) {
+        report.withDetail("name", lease.settings().name())
                 .withDetail("role", status.role())
                 .withDetail("epoch", status.epoch())
                 .withDetail("holder", status.holder())
                 .withDetail("unconfirmedRenewals", status.unverifiedRenews())
                 .withDetail("unconfirmedStreak", status.unverifiedStreak());
         if (status.currentHolder() != null) {
-            builder.withDetail("currentHolder", status.currentHolder());
+            report.withDetail("currentHolder", status.currentHolder());
         }
         if (status.lastConfirmed() != null) {
-            builder.withDetail("lastConfirmed", status.lastConfirmed().toString());
+            report.withDetail("lastConfirmed", status.lastConfirmed().toString());
         }
         if (!status.resting().isZero()) {
-            builder.withDetail(
+            report.withDetail(
                     "resting", status.resting().truncatedTo(ChronoUnit.SECONDS).toString());
         }
         Map<String, Object> listening = new LinkedHashMap<>();
@@ -75,41 +76,41 @@ final class LeaseHealthIndicator extends AbstractHealthIndicator {
         listening.put("running", work.running().size());
         listening.put("stopped", work.stopped().size());
         listening.put("inFlight", work.inFlight());
-        builder.withDetail("listeners", listening);
+        report.withDetail("listeners", listening);
     }
 
-    private static void standby(Health.Builder builder, LeaseStatus status) {
+    private static void standby(HealthReport report, LeaseStatus status) {
         if (status.reachable()) {
-            builder.up();
+            report.status(Status.UP);
         } else {
-            builder.unknown().withDetail("reason", reason(status));
+            report.status(Status.UNKNOWN).withDetail("reason", reason(status));
         }
     }
 
-    private void holder(Health.Builder builder, LeaseStatus status, ListenersStatus work) {
+    private void holder(HealthReport report, LeaseStatus status, ListenersStatus work) {
         boolean confirmed = status.reachable();
-        builder.up().withDetail("confirmed", confirmed);
+        report.status(Status.UP).withDetail("confirmed", confirmed);
         if (!confirmed) {
-            builder.withDetail("failure", reason(status));
+            report.withDetail("failure", reason(status));
         }
         Duration ttl = lease.settings().ttl();
         boolean starting = work.stage() != Stage.STARTED && work.since().compareTo(ttl) < 0;
         Status failing = lifecycle.isDegraded() ? Status.UNKNOWN : Status.DOWN;
         if (work.startFailure() != null) {
-            builder.status(failing).withDetail("reason", work.startFailure());
+            report.status(failing).withDetail("reason", work.startFailure());
         } else if (!starting && work.stage() == Stage.STARTING) {
-            builder.status(failing).withDetail("reason", "listeners have not been started within a ttl");
+            report.status(failing).withDetail("reason", "listeners have not been started within a ttl");
         } else if (!starting && !work.stopped().isEmpty()) {
-            builder.status(failing).withDetail("reason", "listeners do not run").withDetail("stopped", work.stopped());
+            report.status(failing).withDetail("reason", "listeners do not run").withDetail("stopped", work.stopped());
         }
     }
 
-    private static void draining(Health.Builder builder, LeaseStatus status) {
-        builder.withDetail("draining", true);
+    private static void draining(HealthReport report, LeaseStatus status) {
+        report.withDetail("draining", true);
         if (status.reachable()) {
-            builder.up();
+            report.status(Status.UP);
         } else {
-            builder.unknown().withDetail("reason", reason(status));
+            report.status(Status.UNKNOWN).withDetail("reason", reason(status));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.spring.health;
 
+import java.util.function.Supplier;
+import io.leasehold.spring.health.HealthReport.Status;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
@@ -13,8 +15,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.health.contributor.AbstractHealthIndicator;
-import org.springframework.boot.health.contributor.Health;
 
 /**
  * The health of some partitions. Costs no I/O.
@@ -22,20 +22,21 @@ import org.springframework.boot.health.contributor.Health;
  * <p>DOWN: an operator has to act. UNKNOWN: this instance can't see the others, a stream fails, or there is another problem. A
  * slow action must not take a working application out of its load balancer.
  */
-final class PartitionsHealthIndicator extends AbstractHealthIndicator {
+final class PartitionsHealth implements Supplier<HealthReport> {
     private final Partitions partitions;
     private final @Nullable Streams streams;
 
-    PartitionsHealthIndicator(Partitions partitions, @Nullable Streams streams) {
+    PartitionsHealth(Partitions partitions, @Nullable Streams streams) {
         this.partitions = partitions;
         this.streams = streams;
     }
 
     @Override
-    protected void doHealthCheck(Health.Builder builder) {
+    public HealthReport get() {
+        HealthReport report = new HealthReport();
         Partitions.Status status = partitions.status();
         List<PartitionProblem> problems = partitions.problems();
-        builder.up()
+        report.status(Status.UP)
                 .withDetail("partitions", status.total())
                 .withDetail("held", status.held())
                 .withDetail("share", status.share())
@@ -43,22 +44,23 @@ final class PartitionsHealthIndicator extends AbstractHealthIndicator {
                 .withDetail("unconfirmedRenewals", partitions.unverifiedRenews())
                 .withDetail("unconfirmedStreak", partitions.unverifiedStreak());
         if (!problems.isEmpty()) {
-            builder.unknown()
+            report.status(Status.UNKNOWN)
                     .withDetail("problems", details(problems))
                     .withDetail("reason", "The work on some partitions doesn't go on here.");
         }
         String streamFailures = streamFailures();
         if (!streamFailures.isEmpty()) {
-            builder.unknown().withDetail("reason", streamFailures);
+            report.status(Status.UNKNOWN).withDetail("reason", streamFailures);
         }
         if (status.failure() != null) {
-            builder.unknown().withDetail("reason", status.failure());
+            report.status(Status.UNKNOWN).withDetail("reason", status.failure());
         }
         String remedies = Stream.concat(partitions.stateFailure().stream(), remedies(problems))
                 .collect(Collectors.joining(" "));
         if (!remedies.isEmpty()) {
-            builder.down().withDetail("reason", remedies);
+            report.status(Status.DOWN).withDetail("reason", remedies);
         }
+        return report;
     }
 
     /** One failure for each stream that has any, or an empty text. */
