@@ -35,7 +35,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A fake of one Pub/Sub subscription, on loopback. No deadline expires by itself, so a forgotten message stays stuck. */
-final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements AutoCloseable {
+public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements AutoCloseable {
     /** A polled message has no stream. */
     private record Delivery(String text, @Nullable Pull pull) {}
 
@@ -53,7 +53,7 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
     private int requests;
     private int denials;
 
-    PubSubServer() {
+    public PubSubServer() {
         try {
             server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                     .addService(this)
@@ -64,11 +64,11 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
         }
     }
 
-    String address() {
+    public String address() {
         return "127.0.0.1:" + server.getPort();
     }
 
-    synchronized List<String> publish(int count) {
+    public synchronized List<String> publish(int count) {
         List<String> texts =
                 IntStream.range(0, count).mapToObj(i -> "confidential-" + i).toList();
         backlog.addAll(texts);
@@ -100,7 +100,7 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
         return pollRequests;
     }
 
-    synchronized List<String> acknowledged() {
+    public synchronized List<String> acknowledged() {
         return List.copyOf(acknowledged);
     }
 
@@ -109,7 +109,7 @@ final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements Au
         return received.size();
     }
 
-    synchronized int openStreams() {
+    public synchronized int openStreams() {
         return pulls.size();
     }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
 /** A RabbitMQ node as a child process, with ports, files, a cookie and a port mapper of its own. */
-final class RabbitNode {
+public final class RabbitNode {
     private static final Path PROGRAM = Path.of("/usr/lib/rabbitmq/bin/rabbitmq-server");
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String LOOPBACK = InetAddress.getLoopbackAddress().getHostAddress();
@@ -30,12 +30,12 @@ final class RabbitNode {
     private @Nullable Process mapper;
     private @Nullable Process node;
 
-    int port() {
+    public int port() {
         return port;
     }
 
     /** Returns when it accepts connections; what was durable is there again. */
-    void start() throws IOException {
+    public void start() throws IOException {
         Requirements.require(Files.isExecutable(PROGRAM), PROGRAM + " is not installed");
         if (directory == null) {
             directory = Files.createTempDirectory("rabbit");
@@ -58,7 +58,7 @@ final class RabbitNode {
     }
 
     /** Stops it for good and deletes its files. */
-    void close() throws IOException {
+    public void close() throws IOException {
         Runtime.getRuntime().removeShutdownHook(atExit);
         end();
         FileSystemUtils.deleteRecursively(directory);
