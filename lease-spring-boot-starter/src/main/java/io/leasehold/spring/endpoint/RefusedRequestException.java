@@ -1,7 +1,10 @@
 package io.leasehold.spring.endpoint;
 
+import java.util.Map;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+import java.util.LinkedHashMap;
 import org.springframework.http.HttpStatus;
-import tools.jackson.databind.json.JsonMapper;
 
 /** A request doesn't reach its operation. The message may quote the body, so it goes only to the client, and is never logged. */
 final class RefusedRequestException extends Exception {
@@ -32,8 +35,9 @@ final class RefusedRequestException extends Exception {
 
     /** The JSON of an {@link Answer}. */
     byte[] answer() {
-        JsonMapper json = JsonMapper.shared();
-        return json.writeValueAsBytes(
-                json.createObjectNode().put("message", getMessage()).putNull("leader"));
+        Map<String, @Nullable String> fields = new LinkedHashMap<>();
+        fields.put("message", getMessage());
+        fields.put("leader", null);
+        return JsonText.of(fields).getBytes(StandardCharsets.UTF_8);
     }
 }

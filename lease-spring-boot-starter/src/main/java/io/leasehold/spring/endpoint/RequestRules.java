@@ -1,7 +1,5 @@
 package io.leasehold.spring.endpoint;
 
-import java.io.ByteArrayInputStream;
-import java.io.InputStreamReader;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -15,8 +13,6 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.TokenStreamLocation;
-import tools.jackson.core.json.JsonWriteFeature;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * What the actuator may see of a request. It would read any body whole, and let the body and the query replace the variables of the
@@ -50,11 +46,7 @@ record RequestRules(
         if (fields.keySet().stream().noneMatch(selectors::needsEscape)) {
             return body;
         }
-        return JsonMapper.shared()
-                .writer()
-                .with(JsonWriteFeature.ESCAPE_NON_ASCII)
-                .writeValueAsString(fields)
-                .getBytes(charset);
+        return JsonText.of(fields).getBytes(charset);
     }
 
     private static Charset charsetOf(@Nullable String contentType) throws RefusedRequestException {
@@ -70,10 +62,7 @@ record RequestRules(
 
     /** The keys of the result are escaped. */
     private Map<String, @Nullable String> parse(byte[] body, Charset charset) throws RefusedRequestException {
-        // From bytes, Jackson also recognizes UTF-16 and a byte order mark.
-        try (JsonParser parser = charset.equals(StandardCharsets.UTF_8)
-                ? JsonMapper.shared().createParser(body)
-                : JsonMapper.shared().createParser(new InputStreamReader(new ByteArrayInputStream(body), charset))) {
+        try (JsonParser parser = JsonText.parser(body, charset)) {
             return parser.nextToken() == null ? Map.of() : fields(parser);
         } catch (JacksonException e) {
             TokenStreamLocation at = e.getLocation();

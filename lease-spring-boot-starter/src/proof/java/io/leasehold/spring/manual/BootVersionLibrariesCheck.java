@@ -1,5 +1,6 @@
 package io.leasehold.spring.manual;
 
+import io.leasehold.spring.test.LeaseTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
 
@@ -11,7 +12,6 @@ import com.tngtech.archunit.core.domain.properties.HasReturnType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
 import io.leasehold.spring.test.TestLease;
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -31,9 +31,13 @@ class BootVersionLibrariesCheck {
     private static final String NOT_ON_BOOT_3 = ".*\\.(Boot4Health|LeaderHealthIndicator|Lea(se|der)HealthAutoConfiguration"
             + "|RabbitAmqpContainer|FullDrain) needs .*|.*RedisChannelContainer needs .*setAutoStartup.*";
 
-    private final ApplicationContextRunner standby = Applications.with()
-            .withPropertyValues("lease.listeners=orders")
-            .withUserConfiguration(TestLeaseConfiguration.class);
+    private final ApplicationContextRunner standby = new ApplicationContextRunner()
+            .withPropertyValues("lease.name=orders", "lease.ttl=1h", "lease.listeners=orders")
+            .withUserConfiguration(Starter.class);
+
+    /** Has the auto-configurations of a test slice. */
+    @LeaseTest
+    static class Starter {}
 
     @Test
     void everyClassAndMemberThatTheJarsUseExists() {
