@@ -99,7 +99,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         if (role == null) {
             if (everywhere.contains(ListenerNames.ROLE + name)) {
                 LOG.warn(
-                        "The endpoints with the role '{}' don't follow the lease of that name, as they did in release 29346d7."
+                        "The endpoints with the role '{}' don't follow the lease of that name, as they did in the first release."
                                 + " To run them on the leader only, add role:{} to {}listeners. Otherwise, rename the role",
                         name,
                         name,
@@ -129,9 +129,10 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
                 .isBound();
         if (!isSet && !listeners.isEmpty()) {
             LOG.warn(
-                    "lease.listeners is not set, so the listeners {} run on every instance. In release 29346d7, they ran"
-                            + " on the leader only. To keep that, set lease.listeners=*. To run them on every instance"
-                            + " without this warning, set lease.listeners to an empty value",
+                    "lease.listeners is not set, so the listeners {} run on every instance. If you intend that, set"
+                            + " lease.listeners to an empty value. To run a listener on the leader only, annotate it with"
+                            + " @LeaderOnly. If you are upgrading from the first release, which ran all listeners on the"
+                            + " leader only, set lease.listeners=* to keep that",
                     listeners);
         }
     }
@@ -141,7 +142,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         if (settings != null
                 && leases.stream().noneMatch(lease -> lease.lease().settings().equals(settings))) {
             LOG.warn(
-                    "The LeaseSettings bean for '{}' doesn't configure the starter's lease, as it did in release 29346d7."
+                    "The LeaseSettings bean for '{}' doesn't configure the starter's lease, as it did in the first release."
                             + " Set lease.name, lease.ttl and the other properties, or define a LeaderLease bean",
                     settings.name());
         }

@@ -107,12 +107,12 @@ class UpgradeTest {
     @Test
     void aRoleWithTheNameOfTheLeaseIsReportedUntilItFollows(CapturedOutput output) {
         for (String listeners : List.of("role:orders", "")) {
-            assertThat(output).doesNotContain("29346d7");
+            assertThat(output).doesNotContain("the first release");
             standby.withBean(RoleEndpoint.class, "orders")
                     .withPropertyValues("lease.listeners=" + listeners)
                     .run(context -> assertThat(context).hasNotFailed());
         }
-        assertThat(output).containsPattern("WARN.*add role:orders to lease.listeners");
+        assertThat(output).containsPattern("WARN.*the first release.*add role:orders to lease.listeners");
     }
 
     @Test
@@ -124,10 +124,11 @@ class UpgradeTest {
                     .withPropertyValues(property)
                     .run(context -> assertThat(context).hasNotFailed());
         }
-        assertThat(output).doesNotContain("29346d7");
+        assertThat(output).doesNotContain("the first release");
 
-        listening.run(context ->
-                assertThat(output).containsPattern("WARN.*\\[prices] run on every instance.*lease.listeners=\\*"));
+        listening.run(context -> assertThat(output)
+                .containsPattern(
+                        "WARN.*\\[prices] run on every instance.*@LeaderOnly.*the first release.*lease.listeners=\\*"));
     }
 
     @Test
@@ -137,7 +138,7 @@ class UpgradeTest {
         unused.setConnectionFactory(new LettuceConnectionFactory());
         standby.withBean(RedisMessageListenerContainer.class, () -> unused)
                 .run(context -> assertThat(unused.isRunning()).isTrue());
-        assertThat(output).doesNotContain("29346d7");
+        assertThat(output).doesNotContain("the first release");
     }
 
     @ParameterizedTest
