@@ -156,6 +156,7 @@ final class DirectoryCheck {
             throw unsuitable("is the root of a file system", "Name a directory below it.", null);
         }
         if (!Files.isDirectory(parent)) {
+            requireReachable();
             throw unsuitable(
                     "has no parent directory",
                     "Create " + parent
@@ -166,6 +167,7 @@ final class DirectoryCheck {
             throw unsuitable("is not a directory", "Name a directory, or move the file away.", null);
         }
         if (!Files.exists(path) && !create) {
+            requireReachable();
             throw unsuitable(
                     "does not exist",
                     "Create it, or mount the volume that it is on; the option to create it is off"
@@ -216,6 +218,23 @@ final class DirectoryCheck {
     }
 
     /** The file stores rely on atomic renames and exclusive links as POSIX has them. */
+    /** {@link Files#exists} is also false for a path that this user may not reach. */
+    private void requireReachable() {
+        Path visible = path.getParent();
+        while (visible != null && !Files.exists(visible)) {
+            visible = visible.getParent();
+        }
+        if (visible != null && !Files.isDirectory(visible)) {
+            throw unsuitable("is below the file " + visible, "Choose another path, or move the file away.", null);
+        }
+        if (visible != null && !Files.isExecutable(visible)) {
+            throw unsuitable(
+                    "cannot be used by user " + System.getProperty("user.name") + ", " + visible + " denies access",
+                    "Give this user the right to enter " + visible + ".",
+                    null);
+        }
+    }
+
     private void requireSupported() {
         if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             throw unsuitable(

@@ -113,6 +113,15 @@ class OtherUserTest {
     }
 
     @Test
+    void aParentThatCannotBeReachedIsNotReportedAsMissing() throws Exception {
+        Path lease = Files.createDirectories(path.resolve("volume/orders"));
+        mode(path, "rwx------");
+        assertThat(asOther(lease, false).output())
+                .contains(path + " denies access", "the right to enter " + path)
+                .doesNotContain("has no parent directory");
+    }
+
+    @Test
     void usersOfOneGroupShareALease() throws Exception {
         Files.setAttribute(path, "unix:gid", Integer.valueOf(OTHER));
         Files.setAttribute(path, "unix:mode", Integer.valueOf(02770));
