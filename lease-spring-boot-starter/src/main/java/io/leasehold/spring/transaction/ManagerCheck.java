@@ -19,6 +19,7 @@ import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
@@ -58,6 +59,19 @@ final class ManagerCheck {
 
     /** @param manager null if it is lazy */
     Finding run(String name, @Nullable TransactionManager manager) {
+        if (manager instanceof ReactiveTransactionManager) {
+            record(NotFenced.REACTIVE);
+        } else {
+            check(manager);
+        }
+        boolean isUnknown = obstacle != null && !verdict.hasReasons();
+        String text = verdict.describe()
+                .filter(known -> !isUnknown)
+                .orElse("not known yet whether they are fenced, because " + obstacle);
+        return new Finding(result(), "Transactions of the leader: " + text + " (transaction manager '" + name + "')");
+    }
+
+    private void check(@Nullable TransactionManager manager) {
         if (stores.isEmpty() || (manager == null && stores.stream().noneMatch(StateStore::isTransactional))) {
             record(NotFenced.NO_DATABASE);
         }
@@ -68,11 +82,6 @@ final class ManagerCheck {
         } else {
             stores.forEach(store -> checkJdbc(manager, store));
         }
-        boolean isUnknown = obstacle != null && !verdict.hasReasons();
-        String text = verdict.describe()
-                .filter(known -> !isUnknown)
-                .orElse("not known yet whether they are fenced, because " + obstacle);
-        return new Finding(result(), "Transactions of the leader: " + text + " (transaction manager '" + name + "')");
     }
 
     private Result result() {

@@ -11,6 +11,9 @@ enum NotFenced {
                     + " (lease.jdbc.data-source), name its schema in lease.jdbc.state-table, and grant select and update on it"),
     NO_CONNECTION(
             "the transaction manager exposes no JDBC connection. A state in a SQL database needs a JDBC, JPA or JTA transaction"),
+    REACTIVE(
+            "a reactive transaction, as with R2DBC, can't include the state. Commit a checkpoint only after the transaction"
+                    + " has completed, and make its writes idempotent"),
     NOT_ENLISTED(
             "no connection to the state's database is known to take part in the JTA transaction. Make an XA DataSource on that"
                     + " database the primary one, with auto-commit enabled outside transactions"),

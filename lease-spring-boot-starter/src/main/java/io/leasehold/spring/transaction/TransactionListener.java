@@ -15,6 +15,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.ReactiveTransaction;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
@@ -94,7 +95,8 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
             return;
         }
         if (!synchronizes && transaction.isNewTransaction() && !transaction.isReadOnly()) {
-            fencing.get().warn(NotFenced.NOT_SYNCHRONIZED);
+            fencing.get()
+                    .warn(transaction instanceof ReactiveTransaction ? NotFenced.REACTIVE : NotFenced.NOT_SYNCHRONIZED);
         }
         if (term != null) {
             fence(term);
