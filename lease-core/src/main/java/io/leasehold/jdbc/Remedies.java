@@ -50,7 +50,7 @@ final class Remedies {
             case NO_TABLE ->
                 "There is no table " + table + " that this user can see. Create it with the script"
                         + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. The Spring Boot starter creates"
-                        + " it if lease.jdbc.initialize-schema is always.";
+                        + " it if lease.jdbc.initialize-schema is always, and the application has spring-boot-starter-jdbc.";
             case OTHER_COLUMNS ->
                 isFormat1.getAsBoolean()
                         ? Format1Table.remedy(table)

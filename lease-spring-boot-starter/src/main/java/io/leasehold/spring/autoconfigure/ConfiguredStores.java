@@ -6,34 +6,29 @@ import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
 
 /** Selects the factory for a lease and for its state, as the properties say. */
 final class ConfiguredStores implements LeaseStores {
-    /** What the application has to provide for each store. */
-    private static final Map<Store, String> NEEDS = Map.of(
-            Store.JDBC,
-            "a DataSource bean and the module spring-boot-sql; spring-boot-starter-jdbc brings both, and makes the bean from"
-                    + " spring.datasource.url",
-            Store.KUBERNETES,
-            "the library io.fabric8:kubernetes-client",
-            Store.S3,
-            "the library software.amazon.awssdk:s3",
-            Store.MONGODB,
-            "a com.mongodb.client.MongoClient bean, such as spring-boot-starter-mongodb makes",
-            Store.REDIS,
-            "a bean that is declared as LettuceConnectionFactory, such as spring-boot-starter-data-redis makes");
-
     private final LeaseProperties properties;
     private final Map<String, StoreFactory> factories = new HashMap<>();
+    private final boolean isChosen;
+    private final StoreAdvice advice;
 
-    ConfiguredStores(LeaseProperties properties, Stream<StoreFactory> factories) {
+    ConfiguredStores(
+            LeaseProperties properties, Environment environment, Stream<StoreFactory> factories, StoreAdvice advice) {
         this.properties = properties;
+        this.advice = advice;
+        this.isChosen = Binder.get(environment).bind("lease.store", Store.class).isBound()
+                || StringUtils.hasText(properties.file().path())
+                || properties.leases().values().stream()
+                        .anyMatch(lease -> StringUtils.hasText(lease.file().path()));
         factories.forEach(factory -> this.factories.put(factory.name(), factory));
     }
 
@@ -59,6 +54,9 @@ final class ConfiguredStores implements LeaseStores {
 
     /** An instance that always leads reads the lease's id and epoch from the state's store, so that it continues that state. */
     private StoreFactory leaseFactory() {
+        if (!isChosen) {
+            throw advice.noneChosen();
+        }
         return properties.store() == Store.NONE ? stateFactory() : factory("lease.store", properties.store());
     }
 
@@ -72,12 +70,9 @@ final class ConfiguredStores implements LeaseStores {
     }
 
     private StoreFactory factory(String property, Store store) {
-        String name = store.name().toLowerCase(Locale.ROOT);
-        StoreFactory factory = factories.get(name);
+        StoreFactory factory = factories.get(StoreAdvice.key(store));
         if (factory == null) {
-            throw new LeaseConfigurationException(
-                    property + " is '" + name + "', which requires " + NEEDS.get(store) + ".",
-                    "Add it, or set " + property + " to another store.");
+            throw advice.unavailable(property, store);
         }
         return factory;
     }

@@ -68,10 +68,14 @@ public final class LeaseAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     LeaseStores leaseStores(
-            LeaseProperties properties, Environment environment, ObjectProvider<StoreFactory> factories) {
+            LeaseProperties properties,
+            Environment environment,
+            ObjectProvider<StoreFactory> factories,
+            ConfigurableListableBeanFactory beans) {
         FileStoreFactory files = new FileStoreFactory(properties.fileSettings(
                 LeaseSpec.single(properties, environment).name()));
-        return new ConfiguredStores(properties, Stream.concat(Stream.of(files), factories.stream()));
+        return new ConfiguredStores(
+                properties, environment, Stream.concat(Stream.of(files), factories.stream()), new StoreAdvice(beans));
     }
 
     @Bean(Leases.BEAN)

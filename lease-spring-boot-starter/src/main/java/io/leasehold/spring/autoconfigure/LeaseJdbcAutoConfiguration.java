@@ -11,7 +11,6 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
@@ -40,7 +39,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
             "org.springframework.boot.autoconfigure.jdbc.JndiDataSourceAutoConfiguration"
         })
 @ConditionalOnClass(DependsOnDatabaseInitialization.class)
-@ConditionalOnBean(DataSource.class)
+@ConditionalOnConnection(DataSource.class)
 @ConditionalOnStore(Store.JDBC)
 @EnableConfigurationProperties(LeaseJdbcProperties.class)
 @Import(DatabaseInitializationDependencyConfigurer.class)

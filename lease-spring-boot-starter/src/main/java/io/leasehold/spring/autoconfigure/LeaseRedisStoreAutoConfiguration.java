@@ -7,7 +7,6 @@ import io.lettuce.core.RedisClient;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -18,7 +17,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 /** Keeps leases and states in Redis, if the application has a Lettuce connection factory. */
 @AutoConfiguration(afterName = {"org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration", "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration"})
 @ConditionalOnClass({LettuceConnectionFactory.class, RedisClient.class})
-@ConditionalOnBean(LettuceConnectionFactory.class)
+@ConditionalOnConnection(LettuceConnectionFactory.class)
 @ConditionalOnStore(Store.REDIS)
 @EnableConfigurationProperties(LeaseRedisProperties.class)
 final class LeaseRedisStoreAutoConfiguration {

@@ -132,7 +132,7 @@ class FailureAnalysisTest {
 
     @Test
     void aMissingPathIsExplained(CapturedOutput output) {
-        refuse("lease.name=orders");
+        refuse("lease.name=orders", "lease.store=file");
 
         assertThat(output).contains("lease.file.path is not set").contains("Set lease.file.path to a directory");
     }
@@ -161,7 +161,23 @@ class FailureAnalysisTest {
 
         assertThat(output)
                 .contains("lease.store is '" + store + "', which requires")
-                .contains("Add it, or set lease.store to another store");
+                .contains("Or set lease.store to another store");
+    }
+
+    @Test
+    void theStoresToChooseFromArePrintedOnLinesOfTheirOwn(CapturedOutput output) {
+        refuse("lease.name=orders");
+
+        assertThat(output).contains("APPLICATION FAILED TO START", "No store is chosen");
+        assertThat(output.getAll().lines()).contains("lease.store=file", "lease.store=none");
+    }
+
+    @Test
+    void aFileAboveThePathIsNotReportedAsAMissingDirectory(CapturedOutput output) throws IOException {
+        Path file = Files.createFile(directory.resolve("file"));
+        refuse("lease.name=orders", "lease.file.path=" + file.resolve("lease"));
+
+        assertThat(output).contains("is below the file " + file);
     }
 
     @Test

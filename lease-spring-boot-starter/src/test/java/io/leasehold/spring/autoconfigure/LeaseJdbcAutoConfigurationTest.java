@@ -149,6 +149,9 @@ class LeaseJdbcAutoConfigurationTest {
                         .getFailure()
                         .hasStackTraceContaining("lease.jdbc.data-source is 'invoices'")
                         .hasStackTraceContaining("reports"));
+        two.withPropertyValues("lease.jdbc.data-source=environment")
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("there is no such DataSource bean"));
         two.withPropertyValues("lease.jdbc.data-source=orders", "lease.jdbc.initialize-schema=embedded")
                 .run(context -> {
                     await().until(context.getBean(LeaderLease.class)::isHeld);

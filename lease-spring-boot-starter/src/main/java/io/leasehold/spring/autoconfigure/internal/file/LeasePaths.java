@@ -63,7 +63,9 @@ final class LeasePaths {
         if (shared == null) {
             throw new LeaseConfigurationException(
                     "lease.file.path is not set: the lease is to be kept in files, and there is no directory for them.",
-                    "Set lease.file.path to a directory on a file system that all instances share.");
+                    "Set lease.file.path"
+                            + (files.leases().containsKey(name) ? " or " + ownProperty("file.path") : "")
+                            + " to a directory on a file system that all instances share.");
         }
         return inherited(leaseProperty(), shared);
     }

@@ -4,6 +4,8 @@ import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.BeanNotOfRequiredTypeException;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 
@@ -13,11 +15,11 @@ public final class LeaseDataSources {
 
     /** Returns the bean that {@code lease.jdbc.data-source} names, or else the only or primary one. */
     public static DataSource find(@Nullable String name, ListableBeanFactory beans) {
-        List<String> names = List.of(beans.getBeanNamesForType(DataSource.class));
+        List<String> names = List.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class));
         if (name != null) {
             try {
                 return beans.getBean(name, DataSource.class);
-            } catch (NoSuchBeanDefinitionException e) {
+            } catch (NoSuchBeanDefinitionException | BeanNotOfRequiredTypeException e) {
                 throw new LeaseConfigurationException(
                         "lease.jdbc.data-source is '" + name + "', and there is no such DataSource bean.",
                         "Set it to one of " + names + ".",
@@ -27,7 +29,7 @@ public final class LeaseDataSources {
         DataSource only = beans.getBeanProvider(DataSource.class).getIfUnique();
         if (only == null) {
             throw new LeaseConfigurationException(
-                    "A lease is kept in a database, and there are several DataSources, none of them primary: " + names
+                    "A lease is kept in a database, and there are several DataSources without a single primary one: " + names
                             + ".",
                     "Set lease.jdbc.data-source to the name of one of them.");
         }

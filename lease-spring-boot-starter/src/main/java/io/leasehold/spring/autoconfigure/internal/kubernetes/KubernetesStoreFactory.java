@@ -95,7 +95,8 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
         } catch (KubernetesClientException e) {
             throw new LeaseConfigurationException(
                     "No client of Kubernetes can be made: " + e.getMessage(),
-                    "Add the library io.fabric8:kubernetes-client, or define a KubernetesClient bean.",
+                    "If the client's implementation is missing, add the library io.fabric8:kubernetes-client. Otherwise,"
+                            + " correct the kubeconfig file or its certificates, or define a KubernetesClient bean.",
                     e);
         }
     }

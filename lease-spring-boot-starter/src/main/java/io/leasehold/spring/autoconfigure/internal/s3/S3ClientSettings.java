@@ -65,7 +65,8 @@ public final class S3ClientSettings {
         } catch (SdkClientException e) {
             throw new LeaseConfigurationException(
                     "Can't create an S3 client: " + e.getMessage(),
-                    (region == null ? "Set lease.s3.region, or define" : "Define") + " an S3Client bean.",
+                    (region == null ? "Set lease.s3.region if the region is missing. " : "")
+                            + "Add an HTTP client of the SDK if that is missing. Or define an S3Client bean.",
                     e);
         }
     }

@@ -1,0 +1,45 @@
+package io.leasehold.spring.autoconfigure;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import java.util.List;
+import java.util.Objects;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
+import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.ConfigurationCondition;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/**
+ * Matches if there is a bean of a type. Unlike {@code @ConditionalOnBean}, it also counts a bean that isn't a default candidate.
+ * That is how an application defines a connection for the lease alone.
+ */
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@Conditional(ConditionalOnConnection.OnConnection.class)
+@interface ConditionalOnConnection {
+
+    /** The bean's type. If its library is optional, also add {@code @ConditionalOnClass}. */
+    Class<?> value();
+
+    /** Evaluates the annotation. */
+    final class OnConnection extends SpringBootCondition implements ConfigurationCondition {
+        @Override
+        public ConfigurationPhase getConfigurationPhase() {
+            return ConfigurationPhase.REGISTER_BEAN;
+        }
+
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            Class<?> type =
+                    metadata.getAnnotations().get(ConditionalOnConnection.class).getClass("value");
+            List<String> names = List.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
+                    Objects.requireNonNull(context.getBeanFactory()), type, true, false));
+            return new ConditionOutcome(!names.isEmpty(), "the beans of type " + type.getName() + " are " + names);
+        }
+    }
+}
