@@ -109,13 +109,18 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
                     "@LeaderOnly on " + this
                             + " has no effect: Spring can't intercept a method that is private, static or final, that is in a"
                             + " final class, or that is package-private and inherited from another package.",
-                    "Make the class and the method non-final, and the method protected or public.");
+                    "Make the class and the method non-final, and the method protected or public. In Kotlin, declare"
+                            + " both as open, or use the compiler plugin kotlin-spring.");
         }
         MergedAnnotations annotations = annotations();
         if (CALLBACKS.stream().anyMatch(annotations::isPresent)
                 || isCallback(InitializingBean.class, "afterPropertiesSet")
                 || isCallback(DisposableBean.class, "destroy")) {
             throw refusedCallback();
+        }
+        if (isScheduled()) {
+            // Spring calls a reactive method while it creates the bean, and would report its own error first.
+            requireNoLateResult();
         }
         if (annotations.stream(Scheduled.class).anyMatch(LeaderOnlyMethod::runsOnce)) {
             LOG.warn(
@@ -153,11 +158,25 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
     }
 
     void requireSkippable() {
+        requireNoLateResult();
         if (method.getReturnType() != void.class && method.getReturnType() != Optional.class) {
             throw new UnsuitableListenerException(
                     "@LeaderOnly on " + this + ", which returns "
                             + method.getReturnType().getSimpleName() + ": a skipped call has nothing to return.",
                     "Let it return nothing, or an Optional.");
+        }
+    }
+
+    private void requireNoLateResult() {
+        String remedy = LateResults.remedy(method);
+        if (remedy != null) {
+            String kind = LateResults.isSuspending(method)
+                    ? "is a suspend function"
+                    : "returns " + method.getReturnType().getSimpleName();
+            throw new UnsuitableListenerException(
+                    "@LeaderOnly on " + this + ", which " + kind
+                            + ": its work can continue after the call, when another instance may lead.",
+                    remedy);
         }
     }
 

@@ -1,0 +1,55 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ReactiveAdapterRegistry;
+
+/** Recognizes methods whose work continues after they have returned, without depending on Reactor or Kotlin. */
+final class LateResults {
+    private LateResults() {}
+
+    /** Kotlin compiles a suspend function to a method with this last parameter. */
+    static boolean isSuspending(Method method) {
+        Class<?>[] parameters = method.getParameterTypes();
+        return parameters.length > 0
+                && parameters[parameters.length - 1].getName().equals("kotlin.coroutines.Continuation");
+    }
+
+    /** How the method can finish its work before it returns. Null if it does that already, as far as its signature shows. */
+    static @Nullable String remedy(Method method) {
+        if (isSuspending(method)) {
+            return "Remove the modifier suspend, and wrap the body: fun " + method.getName()
+                    + "(...) { runBlocking { ... } }.";
+        }
+        Class<?> type = method.getReturnType();
+        if (type == void.class || type == Optional.class) {
+            return null;
+        }
+        String waiting = waitingFor(type);
+        return waiting == null ? null : "Let it return nothing, and wait for the result in the method" + waiting + ".";
+    }
+
+    private static @Nullable String waitingFor(Class<?> type) {
+        if (type.getName().startsWith("kotlinx.coroutines.")) {
+            return ", within runBlocking { ... }";
+        } else if (type.getName().equals("reactor.core.publisher.Mono")) {
+            return ", with .block()";
+        } else if (type.getName().equals("reactor.core.publisher.Flux")) {
+            return ", with .blockLast()";
+        } else if (CompletableFuture.class.isAssignableFrom(type)) {
+            return ", with .join()";
+        } else if (CompletionStage.class.isAssignableFrom(type)) {
+            return ", with .toCompletableFuture().join()";
+        } else if (Future.class.isAssignableFrom(type)) {
+            return ", with .get()";
+        }
+        boolean isReactive = Flow.Publisher.class.isAssignableFrom(type)
+                || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
+        return isReactive ? ", with a blocking operator such as Reactor's .blockLast()" : null;
+    }
+}
