@@ -7,13 +7,13 @@ import static org.mockito.Mockito.mock;
 import com.mongodb.client.MongoClient;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.leasehold.LeaderLease;
-import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.autoconfigure.internal.redis.RedisStoreFactory;
-import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
-import io.leasehold.store.LeaseStore;
 import io.lettuce.core.RedisClient;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,12 +142,40 @@ class StoreAdviceTest {
 
     @Test
     void aLettuceFactoryForTheLeaseAloneIsFound() {
-        // The stores in memory keep the application from connecting.
-        plain.withPropertyValues("lease.store=redis")
-                .withUserConfiguration(LettuceForTheLease.class)
-                .withBean(LeaseStore.class, MemoryStores::lease)
-                .withBean(StateStore.class, MemoryStores::state)
-                .run(context -> assertThat(context).hasSingleBean(RedisStoreFactory.class));
+        // The mock has no client, which only a store that has found it can notice.
+        assertThat(failure(plain.withPropertyValues("lease.store=redis").withUserConfiguration(LettuceForTheLease.class)))
+                .hasMessageContaining("the LettuceConnectionFactory has not been started");
+    }
+
+    @Test
+    void aBrokenKubeconfigIsNotBlamedOnTheLibrary() throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Path kubeconfig = Files.writeString(directory.resolve("config"), """
+                    current-context: test
+                    contexts: [{name: test, context: {cluster: test, namespace: test}}]
+                    clusters: [{name: test, cluster: {server: "https://127.0.0.1:%d", certificate-authority: missing.crt}}]
+                    """.formatted(server.getLocalPort()));
+
+            plain.withPropertyValues("lease.store=kubernetes")
+                    .withSystemProperties("kubeconfig=" + kubeconfig, "kubernetes.auth.tryServiceAccount=false")
+                    .run(context -> assertThat(context).getFailure().hasMessageContaining("correct the kubeconfig"));
+        }
+    }
+
+    @Test
+    void aMissingHttpClientOfS3IsNamed() throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            plain.withPropertyValues(
+                            "lease.store=s3",
+                            "lease.s3.bucket=leases",
+                            "lease.s3.region=eu-central-1",
+                            "lease.s3.endpoint=http://127.0.0.1:" + server.getLocalPort())
+                    .withSystemProperties(
+                            "software.amazon.awssdk.http.service.impl=missing.HttpService",
+                            "aws.accessKeyId=test",
+                            "aws.secretAccessKey=test")
+                    .run(context -> assertThat(context).getFailure().hasMessageContaining("Add an HTTP client"));
+        }
     }
 
     private static void assertLeadsWith(ApplicationContextRunner runner, String lines) {

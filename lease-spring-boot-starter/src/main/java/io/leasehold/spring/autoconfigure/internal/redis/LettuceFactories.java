@@ -23,7 +23,11 @@ public final class LettuceFactories {
             return named(name, beans);
         }
         requireMaster(environment);
-        return only(factories);
+        // An injected provider doesn't see a factory that isn't a default candidate.
+        return only(
+                factories.stream().findAny().isPresent()
+                        ? factories
+                        : beans.getBeanProvider(LettuceConnectionFactory.class));
     }
 
     /** With this property, Spring Boot's factory reports localhost as its address. */
