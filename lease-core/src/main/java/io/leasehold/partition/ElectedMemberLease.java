@@ -4,6 +4,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
+import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.state.ConditionalStateStore;
@@ -122,6 +123,15 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
     @Override
     public boolean isClaimable() {
         return heartbeat().vacant() || lease.status().holder().equals(store.claimant());
+    }
+
+    @Override
+    public boolean mayTakeOver() {
+        LeaseStatus status = lease.status();
+        String holder = status.currentHolder();
+        return status.phase() != LeaseStatus.Phase.CLOSED
+                && status.reachable()
+                && (holder == null || holder.equals(status.holder()));
     }
 
     @Override

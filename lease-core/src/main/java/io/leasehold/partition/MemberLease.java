@@ -27,6 +27,9 @@ interface MemberLease {
     /** Whether the lease is vacant, or this instance has just claimed it. Needs no I/O. */
     boolean isClaimable();
 
+    /** Whether this instance contends, and its election knows of no other live holder. Needs no I/O. */
+    boolean mayTakeOver();
+
     /** Why the election refuses the state, with the remedy; null if it doesn't. */
     @Nullable
     String stateFailure();

@@ -3,6 +3,7 @@ package io.leasehold.partition;
 import io.leasehold.partition.Instances.Instance;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +27,18 @@ record Overview(
         return new Overview(null, 0, count, Map.of(), Map.of(), List.of(), null);
     }
 
-    static Overview of(View view, Instances instances, int share, @Nullable String stateFailure) {
+    /** @param abandoned the member leases whose partitions are free, although their holder may not be silent yet */
+    static Overview of(
+            View view, Instances instances, Set<Integer> abandoned, int share, @Nullable String stateFailure) {
         Map<String, List<Integer>> partitions = instances.partitions();
+        long owned = partitions.values().stream()
+                .flatMap(List::stream)
+                .filter(partition -> !abandoned.contains(view.assignment(partition).member()))
+                .count();
         return new Overview(
                 view,
                 share,
-                view.count() - partitions.values().stream().mapToInt(List::size).sum(),
+                view.count() - (int) owned,
                 partitions,
                 instances.all().stream()
                         .collect(Collectors.toMap(

@@ -275,7 +275,8 @@ final class Rebalancer implements MemberLease.Listener {
 
     private void summarize(Poll poll, Instances instances) {
         Shares shares = new Shares(instances.loads(instance -> true, planner.owners(poll.view())), setup.count());
-        overview = Overview.of(poll.view(), instances, shares.target(poll.member.id()), refusedState(poll.view()));
+        overview = Overview.of(
+                poll.view(), instances, abandoned(poll), shares.target(poll.member.id()), refusedState(poll.view()));
         if (!poll.errors.isEmpty()
                 || poll.main == null
                 || poll.own().size() > 1
@@ -286,6 +287,14 @@ final class Rebalancer implements MemberLease.Listener {
         if (!poll.errors.isEmpty()) {
             throw poll.errors.get(0);
         }
+    }
+
+    /** After a restart, this instance can get a spare lease before that of its crashed predecessor. */
+    private Set<Integer> abandoned(Poll poll) {
+        return leases.used().stream()
+                .filter(lease -> poll.main != null && !poll.own().contains(lease.number()) && lease.mayTakeOver())
+                .map(MemberLease::number)
+                .collect(Collectors.toSet());
     }
 
     /** Why no instance can acquire a member lease that has partitions; null if there is no such lease. */

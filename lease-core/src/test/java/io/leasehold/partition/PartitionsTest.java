@@ -13,6 +13,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.Workers;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseStore.CrashDetector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,6 +91,13 @@ class PartitionsTest {
         }
     }
 
+    private record Detector(String process, String ended) implements CrashDetector {
+        @Override
+        public boolean hasEnded(String other, boolean overdue) {
+            return other.equals(ended);
+        }
+    }
+
     @AfterEach
     void close() {
         started.forEach(Partitions::close);
@@ -122,6 +130,23 @@ class PartitionsTest {
         first.awaitHeld(COUNT);
         first.partitions.forEach(
                 partition -> assertThat(partition.state().get("position")).contains("at " + partition.number()));
+    }
+
+    /** An application's start waits while partitions are free. */
+    @Test
+    void thePartitionsOfACrashedHolderAreFreeBeforeItsLeaseIsClaimed() {
+        Instance first = new Instance();
+        first.partitions.prepareLeases(lease -> lease.addCrashDetector(new Detector("first", "")));
+        first.start().awaitHeld(COUNT);
+        Instance second = new Instance();
+        second.partitions.prepareLeases(lease -> {
+            if (lease.settings().name().equals("feeds-0")) {
+                lease.addCrashDetector(new Detector("second", "first"));
+                lease.rest(Duration.ofHours(1));
+            }
+        });
+        second.start().awaitHeld(COUNT / 2);
+        await().atMost(LONG).until(() -> second.partitions.status().free() == COUNT / 2);
     }
 
     @Test

@@ -329,6 +329,11 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
         }
 
         @Override
+        public boolean mayTakeOver() {
+            return contendsFor.contains(row.number) && heartbeat.vacant();
+        }
+
+        @Override
         public @Nullable String stateFailure() {
             return null;
         }
