@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader on the same host is replaced before its ttl has passed only if its process has ended. */
@@ -48,7 +50,27 @@ class CrashesTest {
         }
     }
 
-    /** Returns the leader. Crash detection ignores a claim that was never renewed, and a process that it never saw. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aLoneInstanceThatIsKilledAndStartedAgainLeadsBeforeTheTtl() throws Exception {
+        Timing usual = Timing.NO_EXPIRY;
+        Timing timing = new Timing(usual.ttl(), Duration.ofSeconds(1), usual.drain(), usual.skew());
+        try (Scenario scenario = new Scenario("restarts", timing)) {
+            Replicas replicas = scenario.replicas();
+            replicas.start(host());
+            for (int i = 0; i < KILLS; i++) {
+                scenario.beginRound();
+                // A worker writes the marker after the first renewal.
+                awaitRenewal(replicas);
+                awaitRenewal(replicas).kill();
+                replicas.start(host());
+            }
+            replicas.awaitLeader();
+            assertThat(scenario.judge().handOvers()).isEqualTo(KILLS);
+        }
+    }
+
+    /** Returns the leader. Crash detection ignores a claim that was never renewed. */
     private static Replica awaitRenewal(Replicas replicas) {
         Replica leader = replicas.awaitLeader();
         replicas.awaitLine(leader, HistoryEvent.CONFIRMED, System.nanoTime());

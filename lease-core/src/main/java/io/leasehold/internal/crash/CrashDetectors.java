@@ -2,8 +2,10 @@ package io.leasehold.internal.crash;
 
 import io.leasehold.store.LeaseStore.CrashDetector;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,15 +17,26 @@ public final class CrashDetectors {
     private static final int MAX_PROCESS_LENGTH = 600;
 
     private final List<CrashDetector> detectors;
+    private final @Nullable LeaderMarker marker;
     private volatile boolean enabled = true;
 
     public CrashDetectors(List<CrashDetector> detectors) {
+        this(detectors, null);
+    }
+
+    private CrashDetectors(List<CrashDetector> detectors, @Nullable LeaderMarker marker) {
         this.detectors = new CopyOnWriteArrayList<>(detectors);
+        this.marker = marker;
     }
 
     /** Detects crashes on the same Linux host. */
     public static CrashDetectors defaults() {
-        return new CrashDetectors(List.of(new LinuxCrashDetector(Path.of("/proc"))));
+        return onHost(Path.of("/proc"), Path.of("/dev/shm"), Clock.systemUTC());
+    }
+
+    static CrashDetectors onHost(Path proc, Path memory, Clock clock) {
+        LinuxCrashDetector host = new LinuxCrashDetector(proc);
+        return new CrashDetectors(List.of(host), new LeaderMarker(host, memory, clock));
     }
 
     public void add(CrashDetector detector) {
@@ -37,6 +50,11 @@ public final class CrashDetectors {
 
     boolean isEnabled() {
         return enabled;
+    }
+
+    @Nullable
+    LeaderMarker marker() {
+        return marker;
     }
 
     boolean isEmpty() {

@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks every second whether the leader's process has ended. The check runs on a worker, so it never delays a poll of the
- * lease. Without a certain answer, the standby waits for the ttl. Thread-safe.
+ * lease. Without a certain answer, the standby waits for the ttl. Also keeps the {@link LeaderMarker} while this process leads.
+ * Thread-safe.
  */
 public final class CrashMonitor {
     /** The leader's process at the last poll, and when its lease was last seen to change. */
@@ -30,10 +31,15 @@ public final class CrashMonitor {
     private final Executor workers;
     private final Runnable onCrash;
     private final String ownProcess;
+    private final @Nullable LeaderMarker marker;
     private final AtomicBoolean checking = new AtomicBoolean();
     private volatile @Nullable Target target;
+    private volatile boolean polled;
     private volatile long checkAtNs;
     private volatile String endedProcess = "";
+
+    /** A record whose writer has ended, by its marker. That says nothing about a later renewal. */
+    private volatile @Nullable LeaseRecord lastOfEnded;
 
     /** @param onCrash called when the leader's process has ended; must not block */
     public CrashMonitor(
@@ -50,6 +56,7 @@ public final class CrashMonitor {
         this.workers = workers;
         this.onCrash = onCrash;
         this.ownProcess = detectors.isEnabled() ? detectors.ownProcess() : "";
+        this.marker = detectors.marker();
     }
 
     /** The name of this process in its claims. May be empty. */
@@ -69,6 +76,25 @@ public final class CrashMonitor {
             checkAtNs = seenAtNs;
         }
         target = process.isEmpty() || process.equals(ownProcess) ? null : new Target(process, seenAtNs);
+        // Not on a worker: an application waits at its start only until the first poll has found a live leader.
+        if (!polled && target != null && record != null && marker != null && marker.provesEndOf(record)) {
+            lastOfEnded = record;
+        }
+        polled = true;
+    }
+
+    /** Notes a confirmed renewal of this process. Never blocks or throws. */
+    public void renewed(LeaseRecord record) {
+        if (marker != null) {
+            marker.renewed(record, workers);
+        }
+    }
+
+    /** Notes that this process's term is over. Deletes a file, so call it after the release. */
+    public void termEnded() {
+        if (marker != null) {
+            marker.remove();
+        }
     }
 
     /** The two text searches avoid parsing the history during an ordinary hand-over. */
@@ -95,7 +121,7 @@ public final class CrashMonitor {
         return record != null
                 && record.sequence() > 0
                 && !record.process().isEmpty()
-                && record.process().equals(endedProcess)
+                && (record.process().equals(endedProcess) || record.equals(lastOfEnded))
                 && detectors.isEnabled();
     }
 

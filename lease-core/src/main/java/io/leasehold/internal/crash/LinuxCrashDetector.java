@@ -7,6 +7,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,18 +16,22 @@ import java.util.regex.Pattern;
  * time namespaces, its PID and its start time.
  *
  * <p>Machines that were restored from one snapshot share the boot id and the namespaces. So a missing process counts as ended
- * only if it was seen running here before. A process on a clone with the same PID and start time can't be told apart.
+ * only if it was seen running here before, or has left a {@link LeaderMarker}. A process on a clone with the same PID and start
+ * time can't be told apart.
  */
 final class LinuxCrashDetector implements CrashDetector {
     private enum Presence {
         RUNNING,
         ZOMBIE,
         ABSENT,
+        /** The PID has another start time. */
+        REPLACED,
         UNKNOWN
     }
 
     private static final Pattern NAME = Pattern.compile("host:([^/]+)/\\d+/\\d*/(\\d+)/(\\d+)");
     private static final Pattern ONE_PID_NAMESPACE = Pattern.compile("(?m)^NSpid:\\s+\\d+$");
+    private static final Pattern FILE_SYSTEM_USER = Pattern.compile("(?m)^Uid:.*\\s(\\d+)$");
 
     // Counted from the field after the program's name, which may contain blanks.
     private static final int STATE = 0;
@@ -45,14 +50,26 @@ final class LinuxCrashDetector implements CrashDetector {
         this.proc = proc;
     }
 
+    /** Asks the kernel for the PID, because the JVM remembers the one from before a restore. */
     @Override
     public String process() throws IOException {
-        return name(String.valueOf(ProcessHandle.current().pid()), stat("self")[START_TIME]);
+        String stat = read("self/stat");
+        return name(pid(stat), fields(stat)[START_TIME]);
+    }
+
+    @Override
+    public boolean hasEnded(String process, boolean overdue) throws IOException {
+        return hasEnded(
+                process, process.equals(seenHere) ? Set.of(Presence.ABSENT, Presence.REPLACED) : Set.of());
+    }
+
+    /** For a process that has left a marker. Its PID has to be unused, because CRIU restores a process with the same one. */
+    boolean hasEndedHere(String process) throws IOException {
+        return hasEnded(process, Set.of(Presence.ABSENT));
     }
 
     /** Checks last that the host is still the same and shows all processes, because this process may have been migrated. */
-    @Override
-    public boolean hasEnded(String process, boolean overdue) throws IOException {
+    private boolean hasEnded(String process, Set<Presence> gone) throws IOException {
         Matcher name = NAME.matcher(process);
         if (!name.matches() || !name.group(1).equals(ownBoot())) {
             return false;
@@ -61,14 +78,52 @@ final class LinuxCrashDetector implements CrashDetector {
         if (presence == Presence.RUNNING) {
             seenHere = process;
         }
-        boolean ended = presence == Presence.ZOMBIE || (presence == Presence.ABSENT && process.equals(seenHere));
+        boolean ended = presence == Presence.ZOMBIE || gone.contains(presence);
         return ended && process.equals(name(name.group(2), name.group(3)));
+    }
+
+    /** This detector's name among those of a lease record; empty if there is none. */
+    static String nameIn(String processes) {
+        for (String name : processes.split(" ", -1)) {
+            if (NAME.matcher(name).matches()) {
+                return name;
+            }
+        }
+        return "";
+    }
+
+    boolean hasThisBootId(String process) throws IOException {
+        return !process.isEmpty() && process.startsWith("host:" + ownBoot() + "/");
+    }
+
+    /** Compares only the PID and the start time, which is cheap enough for every renewal. */
+    boolean isThisProcess(String process) throws IOException {
+        String stat = read("self/stat");
+        return process.endsWith("/" + pid(stat) + "/" + fields(stat)[START_TIME]);
+    }
+
+    /** The owner of the files that this process creates. */
+    int user() throws IOException {
+        Matcher user = FILE_SYSTEM_USER.matcher(read("self/status"));
+        if (!user.find()) {
+            throw new IOException(proc + " doesn't show this process's user");
+        }
+        return Integer.parseUnsignedInt(user.group(1));
+    }
+
+    /** Goes by the device, because a path can have several mounts, and {@code FileStore} may report a hidden one. */
+    boolean isTmpfs(long device) throws IOException {
+        long major = (device >> 8) & 0xfff;
+        long minor = (device & 0xff) | ((device >> 12) & 0xfff00);
+        return Pattern.compile("(?m)^\\d+ \\d+ " + major + ":" + minor + " .* - tmpfs ")
+                .matcher(read("self/mountinfo"))
+                .find();
     }
 
     private Presence presence(String pid, String startTime) throws IOException {
         String[] stat;
         try {
-            stat = stat(pid);
+            stat = fields(read(pid + "/stat"));
         } catch (NoSuchFileException e) {
             // Linux also reports a missing file when it is short of memory. The directory listing is reliable.
             try (DirectoryStream<Path> found = Files.newDirectoryStream(proc, pid)) {
@@ -76,14 +131,17 @@ final class LinuxCrashDetector implements CrashDetector {
             }
         }
         if (!stat[START_TIME].equals(startTime)) {
-            return Presence.ABSENT;
+            return Presence.REPLACED;
         }
         // A zombie's other threads may still run.
         return stat[STATE].equals("Z") && stat[THREADS].equals("1") ? Presence.ZOMBIE : Presence.RUNNING;
     }
 
-    private String[] stat(String pid) throws IOException {
-        String stat = read(pid + "/stat");
+    private static String pid(String stat) {
+        return stat.substring(0, stat.indexOf(' '));
+    }
+
+    private static String[] fields(String stat) {
         return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     }
 

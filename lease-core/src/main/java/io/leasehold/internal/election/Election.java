@@ -156,6 +156,7 @@ public final class Election {
             }
             leadership = null;
             current.recorder().logNextRole(closing ? "left the election" : "on standby");
+            crashes.termEnded();
         }
         return next.delayNs();
     }
@@ -177,7 +178,7 @@ public final class Election {
                 : new FencedState(
                         term, session, transactions, telemetry, workers, candidate.memory()::sawEpoch, this::wake);
         TermRecorder recorder = new TermRecorder(term, candidate.memory(), telemetry, workers);
-        Leader leader = new Leader(candidate, won, term, state, listeners, recorder);
+        Leader leader = new Leader(candidate, won, term, state, listeners, recorder, crashes);
         ListenerNotifier.Startup startup = new ListenerNotifier.Startup(
                 term,
                 leases.create(term, state),

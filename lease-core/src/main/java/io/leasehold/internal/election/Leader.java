@@ -5,6 +5,7 @@ import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
+import io.leasehold.internal.crash.CrashMonitor;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.internal.term.Term;
 import io.leasehold.internal.term.TermHistory;
@@ -42,6 +43,7 @@ final class Leader {
     private final ListenerNotifier listeners;
     private final TermRecorder recorder;
     private final RenewalRecorder renewal;
+    private final CrashMonitor crashes;
 
     /** The lease before the claim. The store compares a renewal with this leader's own last write, if it has one. */
     private final LeaseSnapshot predecessor;
@@ -64,7 +66,8 @@ final class Leader {
             Term term,
             @Nullable FencedState state,
             ListenerNotifier listeners,
-            TermRecorder recorder) {
+            TermRecorder recorder,
+            CrashMonitor crashes) {
         this.candidate = candidate;
         this.store = candidate.store();
         this.clock = candidate.clock();
@@ -73,6 +76,7 @@ final class Leader {
         this.listeners = listeners;
         this.recorder = recorder;
         this.renewal = recorder.renewals();
+        this.crashes = crashes;
         this.record = claim.record();
         this.predecessor = claim.predecessor();
         this.nextWriteAtNs = claim.begun().monotonicNs() + candidate.renewIntervalNs();
@@ -183,6 +187,7 @@ final class Leader {
                 if (term.confirm(begun)) {
                     renewal.confirmed();
                     candidate.memory().storeSucceeded();
+                    crashes.renewed(record);
                 }
                 yield STEP_AGAIN;
             }

@@ -199,7 +199,7 @@ final class Standby {
 
     private void logLeader(LeaseSnapshot found) {
         LeaseRecord record = found.record();
-        if (record == null || record.released() || loggedEpoch == found.epoch()) {
+        if (record == null || record.released() || loggedEpoch == found.epoch() || crashes.holderHasCrashed(found)) {
             return;
         }
         loggedEpoch = found.epoch();

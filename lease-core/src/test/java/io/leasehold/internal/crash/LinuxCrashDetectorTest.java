@@ -54,8 +54,7 @@ class LinuxCrashDetectorTest {
 
     @Test
     void aProcessIsNamedByItsHostItsNumberAndItsStart() throws Exception {
-        assertThat(processes.process())
-                .isEqualTo("host:" + BOOT + "/40/50/" + ProcessHandle.current().pid() + "/99");
+        assertThat(processes.process()).isEqualTo("host:" + BOOT + "/40/50/7/99");
     }
 
     private void seeAliveAndRemove(String process) throws IOException {
@@ -151,6 +150,7 @@ class LinuxCrashDetectorTest {
         Process sleeping = new ProcessBuilder("sleep", "100").start();
         try {
             String name = nameOf(sleeping.pid());
+            assertThat(real.process()).isEqualTo(nameOf(ProcessHandle.current().pid()));
             assertThat(real.hasEnded(real.process(), false)).isFalse();
             assertThat(real.hasEnded(name, false)).isFalse();
             assertThat(new ProcessBuilder("kill", "-STOP", String.valueOf(sleeping.pid()))

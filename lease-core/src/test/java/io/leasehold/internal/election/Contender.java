@@ -58,12 +58,23 @@ public final class Contender {
             ManualClock clock,
             Executor workers,
             List<CrashDetector> crashDetectors) {
+        this(holder, settings, store, state, clock, workers, new CrashDetectors(crashDetectors));
+    }
+
+    public Contender(
+            String holder,
+            LeaseSettings settings,
+            LeaseStore store,
+            @Nullable StateStore state,
+            ManualClock clock,
+            Executor workers,
+            CrashDetectors detectors) {
         this.settings = settings;
         this.clock = clock;
         this.store = store instanceof FaultyLeaseStore faulty ? faulty : new FaultyLeaseStore(store);
         this.memory = new LeaseMemory(settings.ttl());
         listeners.add(new Recorder());
-        this.detectors = new CrashDetectors(crashDetectors);
+        this.detectors = detectors;
         this.election = Elections.create(
                 new Candidate(settings, holder, this.store, state, clock, memory),
                 counters,

@@ -160,6 +160,18 @@ final class StoringProcesses implements AutoCloseable {
         awaitSuccessor(leader[1]);
     }
 
+    /** Sends SIGKILL, and waits until the process has ended. */
+    void kill(int number) throws InterruptedException {
+        processes.get(number).destroyForcibly().waitFor();
+    }
+
+    /** Waits for a line in the log of a process that runs. */
+    void awaitLog(int number, String text) {
+        await().atMost(PATIENCE)
+                .until(() -> log(number).contains(text) || !processes.get(number).isAlive());
+        assertThat(log(number)).contains(text);
+    }
+
     /** Sends SIGTERM, and waits until the process has ended. */
     void terminate(int number) throws Exception {
         signal("TERM", processes.get(number));
