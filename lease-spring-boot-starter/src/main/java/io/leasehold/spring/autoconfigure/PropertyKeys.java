@@ -31,7 +31,8 @@ final class PropertyKeys {
 
     private PropertyKeys() {}
 
-    private static List<String> globalKeys() {
+    /** The classes whose fields are read. */
+    static List<Class<?>> types() {
         List<Class<?>> types = new ArrayList<>(List.of(
                 LeaseProperties.class,
                 LeaseRedisProperties.class,
@@ -41,7 +42,11 @@ final class PropertyKeys {
         if (hasJdbcKeys()) {
             types.add(LeaseJdbcProperties.class);
         }
-        Stream<String> bound = types.stream()
+        return types;
+    }
+
+    private static List<String> globalKeys() {
+        Stream<String> bound = types().stream()
                 .flatMap(type ->
                         keys(type.getAnnotation(ConfigurationProperties.class).value() + ".", type));
         return Stream.concat(bound, Stream.of(StoreCheck.FLAG)).toList();

@@ -22,8 +22,7 @@ public record ListenerGuard(ContainerAdapter container) implements MethodInterce
 
     /** Creates a proxy with the interfaces of the listener, and with this guard as its first advice. */
     public Object proxy(Object listener, Consumer<ProxyFactory> customizer) {
-        ProxyFactory factory =
-                new ProxyFactory(interfacesOf(listener.getClass()).distinct().toArray(Class<?>[]::new));
+        ProxyFactory factory = new ProxyFactory(proxiedInterfaces(listener.getClass()));
         factory.setTarget(listener);
         customizer.accept(factory);
         factory.addAdvice(0, this);
@@ -46,6 +45,11 @@ public record ListenerGuard(ContainerAdapter container) implements MethodInterce
         } finally {
             container.gate().leave();
         }
+    }
+
+    /** In the order of the proxy, which a native image has to know in advance. */
+    public static Class<?>[] proxiedInterfaces(Class<?> listenerClass) {
+        return interfacesOf(listenerClass).distinct().toArray(Class<?>[]::new);
     }
 
     /** Omits sealed and non-public interfaces, which a proxy can't always implement. */

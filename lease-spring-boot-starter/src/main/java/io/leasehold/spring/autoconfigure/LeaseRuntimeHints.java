@@ -1,0 +1,64 @@
+package io.leasehold.spring.autoconfigure;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+
+/** The resources that the starter loads, and what it finds by reflection. The core has its own in {@code META-INF/native-image}. */
+final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
+    /** Looked up by name. Without its hint, a library would count as absent, and a transaction might go unfenced. */
+    private static final List<String> OPTIONAL_TYPES = List.of(
+            "com.mongodb.client.ClientSession",
+            "com.zaxxer.hikari.HikariDataSource",
+            "org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer",
+            "org.springframework.boot.jdbc.DataSourceUnwrapper",
+            "org.springframework.boot.mongodb.autoconfigure.MongoProperties",
+            "org.springframework.boot.sql.init.DatabaseInitializationMode",
+            "org.springframework.data.mongodb.MongoDatabaseFactory",
+            "org.springframework.data.mongodb.MongoTransactionManager",
+            "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
+            "org.springframework.transaction.support.TransactionSynchronizationManager");
+
+    /** What the fencing of transactions calls by name, by the type that declares it. */
+    private static final Map<String, String> GETTERS = Map.of(
+            "org.springframework.jdbc.datasource.DataSourceTransactionManager", "getDataSource",
+            "org.springframework.orm.hibernate5.HibernateTransactionManager", "getDataSource",
+            "org.springframework.orm.jpa.hibernate.HibernateTransactionManager", "getDataSource",
+            "org.springframework.orm.jpa.JpaTransactionManager", "getDataSource",
+            "org.springframework.orm.jpa.JpaTransactionManager$JpaTransactionObject", "getEntityManagerHolder",
+            "org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager",
+            "org.hibernate.internal.SessionImpl", "isDirty");
+
+    @Override
+    public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
+        hints.resources()
+                .registerPattern("io/leasehold/jdbc/*.sql")
+                .registerPattern("io/leasehold/spring/endpoint/lease.*");
+
+        ReflectionHints reflection = hints.reflection();
+        OPTIONAL_TYPES.forEach(name -> reflection.registerTypeIfPresent(loader, name));
+        GETTERS.forEach((name, getter) -> reflection.registerTypeIfPresent(
+                loader, name, type -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE)));
+        reflection.registerTypeIfPresent(loader, "io.lettuce.core.RedisClient", type -> type.withField("redisURI"));
+        PropertyKeys.types().forEach(type -> registerFields(reflection, type));
+        registerFields(reflection, LeaseProperties.Named.class);
+    }
+
+    /** One by one, because Spring 6 and 7 have different categories for all fields. */
+    private static void registerFields(ReflectionHints reflection, Class<?> type) {
+        for (Field field : type.getDeclaredFields()) {
+            if (!Modifier.isStatic(field.getModifiers())) {
+                reflection.registerField(field);
+                if (field.getType().isRecord()) {
+                    registerFields(reflection, field.getType());
+                }
+            }
+        }
+    }
+}
