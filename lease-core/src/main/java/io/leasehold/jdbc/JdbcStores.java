@@ -105,4 +105,17 @@ public final class JdbcStores {
     public ConditionalStateStore state(String name) {
         return new JdbcStateStore(states, name, false);
     }
+
+    /**
+     * Returns all connections to the pool, for example before a snapshot of the process. Close the leases first. Until
+     * {@link #resume()}, calls still work, but are slower and keep no connection.
+     */
+    public void suspend() {
+        sessions.suspend();
+    }
+
+    /** Ends a {@link #suspend() suspension}, so that connections are kept again. */
+    public void resume() {
+        sessions.resume();
+    }
 }

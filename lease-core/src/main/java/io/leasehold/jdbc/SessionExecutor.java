@@ -61,6 +61,7 @@ final class SessionExecutor {
     private volatile @Nullable Throwable refusal;
 
     private int openLeases;
+    private boolean suspended;
 
     SessionExecutor(DataSource dataSource, JdbcStores.Options options, Notifications notifications) {
         this(
@@ -104,7 +105,30 @@ final class SessionExecutor {
     /** After the last lease, waits up to a timeout until all connections are returned. Later calls still work. */
     void leaseClosed() {
         synchronized (this) {
-            if (--openLeases > 0 || (workers.isEmpty() && !extras.isConnected())) {
+            openLeases--;
+        }
+        returnConnections();
+    }
+
+    /** Like closing all leases, until {@link #resume()}. */
+    void suspend() {
+        synchronized (this) {
+            suspended = true;
+        }
+        returnConnections();
+    }
+
+    synchronized void resume() {
+        suspended = false;
+    }
+
+    private synchronized boolean keepsConnection() {
+        return openLeases > 0 && !suspended;
+    }
+
+    private void returnConnections() {
+        synchronized (this) {
+            if (keepsConnection() || (workers.isEmpty() && !extras.isConnected())) {
                 return;
             }
         }
@@ -250,7 +274,7 @@ final class SessionExecutor {
     /** A healthy worker continues if tasks are queued, or as the only idle worker while a lease is open. */
     private synchronized boolean continues(Worker worker, boolean healthy) {
         boolean otherIdle = workers.stream().anyMatch(w -> w != worker && w.state == State.IDLE && !w.replaced);
-        boolean continues = healthy && !worker.replaced && (!queue.isEmpty() || (openLeases > 0 && !otherIdle));
+        boolean continues = healthy && !worker.replaced && (!queue.isEmpty() || (keepsConnection() && !otherIdle));
         worker.state = continues ? State.IDLE : State.CLOSING;
         if (!continues && !queue.isEmpty()) {
             startWorker(1, null);

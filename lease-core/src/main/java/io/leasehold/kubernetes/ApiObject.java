@@ -6,7 +6,9 @@ import io.fabric8.kubernetes.api.model.StatusDetails;
 import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectAccessReview;
 import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectAccessReviewBuilder;
 import io.fabric8.kubernetes.api.model.authorization.v1.SubjectAccessReviewStatus;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.MixedOperation;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.leasehold.internal.BoundedCall;
@@ -19,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +42,7 @@ final class ApiObject<T extends HasMetadata> {
     private static final Pattern CLUSTER_FAULT = Pattern.compile("failed calling webhook|etcdserver: ");
 
     private final KubernetesStores api;
-    private final NonNamespaceOperation<T, ? extends KubernetesResourceList<T>, Resource<T>> objects;
+    private final Function<KubernetesClient, MixedOperation<T, ? extends KubernetesResourceList<T>, Resource<T>>> kind;
     private final String group;
     private final String plural;
     private final String name;
@@ -53,21 +55,25 @@ final class ApiObject<T extends HasMetadata> {
      */
     ApiObject(
             KubernetesStores api,
-            NonNamespaceOperation<T, ? extends KubernetesResourceList<T>, Resource<T>> objects,
+            Function<KubernetesClient, MixedOperation<T, ? extends KubernetesResourceList<T>, Resource<T>>> kind,
             String group,
             String plural,
             String name) {
         this.api = api;
-        this.objects = objects;
+        this.kind = kind;
         this.group = group;
         this.plural = plural;
         this.name = name;
     }
 
+    NonNamespaceOperation<T, ? extends KubernetesResourceList<T>, Resource<T>> objects(KubernetesClient client) {
+        return kind.apply(client).inNamespace(api.namespace());
+    }
+
     /** The object; null where there is none. */
     @Nullable
     T get() throws LeaseStoreException {
-        return ask("get", Set.of(), () -> objects.withName(name).get());
+        return ask("get", Set.of(), client -> objects(client).withName(name).get());
     }
 
     /** All objects of this kind in the namespace; null if the account may not list them. */
@@ -76,13 +82,13 @@ final class ApiObject<T extends HasMetadata> {
         return ask(
                 "list the neighbors of",
                 Set.of(HttpURLConnection.HTTP_FORBIDDEN),
-                () -> objects.list().getItems());
+                client -> objects(client).list().getItems());
     }
 
     /** The object as it was created; null where there is one already. */
     @Nullable
     T create(T object) throws LeaseStoreException {
-        return ask("create", CREATE_CONFLICTS, () -> objects.resource(object).create());
+        return ask("create", CREATE_CONFLICTS, client -> objects(client).resource(object).create());
     }
 
     /**
@@ -91,7 +97,7 @@ final class ApiObject<T extends HasMetadata> {
      */
     @Nullable
     T replace(T object) throws LeaseStoreException {
-        return ask("update", UPDATE_CONFLICTS, () -> objects.resource(object).update());
+        return ask("update", UPDATE_CONFLICTS, client -> objects(client).resource(object).update());
     }
 
     /**
@@ -129,12 +135,12 @@ final class ApiObject<T extends HasMetadata> {
             ask(
                     "create",
                     CREATE_CONFLICTS,
-                    () -> objects.resource(blank).dryRun().create());
+                    client -> objects(client).resource(blank).dryRun().create());
         } else {
             ask(
                     "update",
                     UPDATE_CONFLICTS,
-                    () -> objects.resource(found).dryRun().update());
+                    client -> objects(client).resource(found).dryRun().update());
         }
     }
 
@@ -191,18 +197,17 @@ final class ApiObject<T extends HasMetadata> {
         SelfSubjectAccessReview answered = ask(
                 "review access to",
                 Set.of(),
-                () -> api.client()
-                        .authorization()
+                client -> client.authorization()
                         .v1()
                         .selfSubjectAccessReview()
                         .create(question));
         return answered == null ? null : answered.getStatus();
     }
 
-    private <A> @Nullable A ask(String verb, Set<Integer> refusals, Supplier<@Nullable A> request)
+    private <A> @Nullable A ask(String verb, Set<Integer> refusals, Function<KubernetesClient, @Nullable A> request)
             throws LeaseStoreException {
         try {
-            return BoundedCall.run(request::get, api.limit(), call -> call.cancel(true));
+            return BoundedCall.run(() -> api.call(request), api.limit(), call -> call.cancel(true));
         } catch (TimeoutException e) {
             throw new LeaseStoreException(
                     describe(verb) + " has no whole answer from " + address() + " within " + api.limit(), e);
@@ -227,7 +232,7 @@ final class ApiObject<T extends HasMetadata> {
 
     /** Without the credentials that a URL can contain. */
     private String address() {
-        URL url = api.client().getMasterUrl();
+        URL url = api.masterUrl();
         return url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort());
     }
 

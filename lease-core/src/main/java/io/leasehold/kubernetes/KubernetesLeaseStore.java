@@ -2,9 +2,7 @@ package io.leasehold.kubernetes;
 
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
-import io.fabric8.kubernetes.api.model.coordination.v1.LeaseList;
-import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
-import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseConfigurationException;
@@ -36,7 +34,6 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     private final KubernetesStores api;
     private final String name;
     private final String location;
-    private final NonNamespaceOperation<Lease, LeaseList, Resource<Lease>> leases;
     private final ApiObject<Lease> object;
     private volatile @Nullable Look last;
 
@@ -44,8 +41,7 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
         this.api = api;
         this.name = ObjectNames.ofLease(name);
         this.location = "kubernetes:" + api.namespace() + "/" + name;
-        this.leases = api.client().leases().inNamespace(api.namespace());
-        this.object = new ApiObject<>(api, leases, "coordination.k8s.io", "leases", name);
+        this.object = new ApiObject<>(api, KubernetesClient::leases, "coordination.k8s.io", "leases", name);
     }
 
     /**
@@ -169,7 +165,7 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
 
     private Look lookAt(Lease lease) {
         LeaseObjects.Reading reading = LeaseObjects.read(lease);
-        String contents = LeaseObjects.contents(lease, api.client().getKubernetesSerialization());
+        String contents = LeaseObjects.contents(lease, api.serialization());
         return new Look(new LeaseSnapshot(location, reading.epoch(), contents, reading.record(), reading.ttl()), lease);
     }
 
@@ -184,7 +180,8 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     @Override
     public Closeable watch(Runnable onChange) {
         object.requireWatchPermissions();
-        return api.start(new LeaseWatch(leases.withName(name).runnableInformer(0), location, onChange));
+        return api.start(
+                client -> new LeaseWatch(object.objects(client).withName(name).runnableInformer(0), location, onChange));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.leasehold.kubernetes;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.leasehold.internal.json.Json;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
@@ -42,8 +43,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         this.api = api;
         this.name = ObjectNames.ofState(lease);
         this.location = "kubernetes:" + api.namespace() + "/configmaps/" + name;
-        this.object =
-                new ApiObject<>(api, api.client().configMaps().inNamespace(api.namespace()), "", "configmaps", name);
+        this.object = new ApiObject<>(api, KubernetesClient::configMaps, "", "configmaps", name);
     }
 
     /**

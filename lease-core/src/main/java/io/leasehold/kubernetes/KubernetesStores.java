@@ -7,17 +7,22 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.HttpResponse;
 import io.fabric8.kubernetes.client.http.Interceptor;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.leasehold.internal.SuspendableClient;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
 import java.io.Closeable;
 import java.net.HttpURLConnection;
+import java.net.URL;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -84,15 +89,20 @@ public final class KubernetesStores implements Closeable {
 
     private static final int TOO_MANY_REQUESTS = 429;
 
-    private final KubernetesClient client;
+    private final SuspendableClient<KubernetesClient> clients;
+    private final URL masterUrl;
+    private final KubernetesSerialization serialization;
     private final String namespace;
     private final Duration limit;
     private final RetryAfter retryAfter;
     private final Set<LeaseWatch> watches = ConcurrentHashMap.newKeySet();
     private final LeaseListing listing = new LeaseListing();
 
-    private KubernetesStores(KubernetesClient client, String namespace, Duration limit, RetryAfter retryAfter) {
-        this.client = client;
+    private KubernetesStores(
+            Supplier<KubernetesClient> factory, String namespace, Duration limit, RetryAfter retryAfter) {
+        this.clients = new SuspendableClient<>(factory, KubernetesClient::close);
+        this.masterUrl = clients.get().getMasterUrl();
+        this.serialization = clients.get().getKubernetesSerialization();
         this.namespace = namespace;
         this.limit = limit;
         this.retryAfter = retryAfter;
@@ -127,12 +137,12 @@ public final class KubernetesStores implements Closeable {
         // Set earlier, it would mix in the credentials of the current context; set now, it only renews the token.
         config.setAutoConfigure(original.getAutoConfigure());
         RetryAfter retryAfter = new RetryAfter();
-        KubernetesClient client = new KubernetesClientBuilder()
+        Supplier<KubernetesClient> factory = () -> new KubernetesClientBuilder()
                 .withConfig(config)
                 .withHttpClientBuilderConsumer(
                         http -> http.addOrReplaceInterceptor(RetryAfter.class.getName(), retryAfter))
                 .build();
-        return new KubernetesStores(client, namespace, options.timeout().multipliedBy(2), retryAfter);
+        return new KubernetesStores(factory, namespace, options.timeout().multipliedBy(2), retryAfter);
     }
 
     /**
@@ -167,8 +177,23 @@ public final class KubernetesStores implements Closeable {
         return new PodProcess(this, Path.of("/"));
     }
 
+    <T extends @Nullable Object> T call(Function<KubernetesClient, T> request) {
+        try (var use = clients.use()) {
+            return request.apply(use.client());
+        }
+    }
+
+    /** For tests. A suspension closes it. */
     KubernetesClient client() {
-        return client;
+        return clients.get();
+    }
+
+    URL masterUrl() {
+        return masterUrl;
+    }
+
+    KubernetesSerialization serialization() {
+        return serialization;
     }
 
     /** The namespace of the objects. */
@@ -202,19 +227,41 @@ public final class KubernetesStores implements Closeable {
     }
 
     /** Starts a watch that ends with this client, if not before. */
-    Closeable start(LeaseWatch watch) {
-        watches.add(watch);
-        watch.start();
-        return () -> {
-            watches.remove(watch);
-            watch.close();
-        };
+    Closeable start(Function<KubernetesClient, LeaseWatch> factory) {
+        var use = clients.use();
+        try {
+            LeaseWatch watch = factory.apply(use.client());
+            watches.add(watch);
+            watch.start();
+            return () -> {
+                try (use) {
+                    watches.remove(watch);
+                    watch.close();
+                }
+            };
+        } catch (RuntimeException | Error e) {
+            use.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Closes all connections, for example before a snapshot of the process. Close the leases first. Until
+     * {@link #resume()}, calls still work, but are slower and keep no connection.
+     */
+    public void suspend() {
+        clients.suspend();
+    }
+
+    /** Ends a {@link #suspend() suspension}, so that connections are kept again. */
+    public void resume() {
+        clients.resume();
     }
 
     /** Ends every watch, connection and thread. */
     @Override
     public void close() {
         watches.forEach(LeaseWatch::close);
-        client.close();
+        clients.close();
     }
 }

@@ -153,9 +153,7 @@ final class PodProcess implements CrashDetector {
     private @Nullable Pod find(String pod, String uid) throws LeaseStoreException {
         Pod found;
         try {
-            found = new ApiObject<>(
-                            api, api.client().resources(Pod.class).inNamespace(api.namespace()), "", "pods", pod)
-                    .get();
+            found = new ApiObject<Pod>(api, client -> client.resources(Pod.class), "", "pods", pod).get();
         } catch (LeaseStoreException e) {
             if (e.getCause() instanceof KubernetesClientException failure
                     && failure.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {

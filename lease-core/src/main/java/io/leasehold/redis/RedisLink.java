@@ -1,6 +1,8 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.SuspendableClient;
 import io.lettuce.core.ConnectionFuture;
+import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.api.StatefulConnection;
@@ -12,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the type of the connection
  */
 final class RedisLink<C extends StatefulConnection<?, ?>> {
-    private final Supplier<ConnectionFuture<C>> connecting;
+    private final SuspendableClient<RedisClient> clients;
+    private final Function<RedisClient, ConnectionFuture<C>> connecting;
     private final Duration timeout;
     private final Runnable onDrop;
     private @Nullable ConnectionFuture<C> current;
@@ -30,7 +32,12 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
     /**
      * @param onDrop called when a connection is given up
      */
-    RedisLink(Supplier<ConnectionFuture<C>> connecting, Duration timeout, Runnable onDrop) {
+    RedisLink(
+            SuspendableClient<RedisClient> clients,
+            Function<RedisClient, ConnectionFuture<C>> connecting,
+            Duration timeout,
+            Runnable onDrop) {
+        this.clients = clients;
         this.connecting = connecting;
         this.timeout = timeout;
         this.onDrop = onDrop;
@@ -38,6 +45,13 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
 
     /** Sends one command and waits for its answer. */
     <T> T ask(Function<C, RedisFuture<T>> command) throws RedisFailure {
+        var use = clients.use();
+        try (use) {
+            return send(command);
+        }
+    }
+
+    private <T> T send(Function<C, RedisFuture<T>> command) throws RedisFailure {
         ConnectionFuture<C> connection = connect();
         RedisFuture<T> sent = null;
         try {
@@ -64,7 +78,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
                 drop(current);
             }
             if (current == null) {
-                current = connecting.get();
+                current = connecting.apply(clients.get());
             }
             return current;
         } catch (RuntimeException e) {
@@ -96,6 +110,11 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
         } catch (RuntimeException e) {
             return true;
         }
+    }
+
+    /** For a connection that its client has closed. Lettuce warns if it is closed again. */
+    synchronized void forget() {
+        current = null;
     }
 
     /** Gives up the connection, if there is one. */

@@ -1,6 +1,8 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.SuspendableClient;
 import io.lettuce.core.ConnectionFuture;
+import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
@@ -11,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,15 +24,21 @@ import org.slf4j.LoggerFactory;
 final class RedisNotices extends RedisPubSubAdapter<String, String> {
     private static final Logger LOG = LoggerFactory.getLogger(RedisNotices.class);
 
+    private final SuspendableClient<RedisClient> clients;
     private final RedisLink<StatefulRedisPubSubConnection<String, String>> link;
     private final Map<String, List<Watch>> watches = new ConcurrentHashMap<>();
 
     RedisNotices(
-            Supplier<ConnectionFuture<StatefulRedisPubSubConnection<String, String>>> connecting, Duration timeout) {
-        link = new RedisLink<>(() -> connecting.get().thenApply(this::subscribeAgain), timeout, () -> {});
+            SuspendableClient<RedisClient> clients,
+            Function<RedisClient, ConnectionFuture<StatefulRedisPubSubConnection<String, String>>> connecting,
+            Duration timeout) {
+        this.clients = clients;
+        this.link = new RedisLink<>(
+                clients, client -> connecting.apply(client).thenApply(this::subscribeAgain), timeout, () -> {});
     }
 
     private final class Watch implements Closeable {
+        private final SuspendableClient<RedisClient>.Use use = clients.use();
         private final String channel;
         private final Runnable onChange;
 
@@ -41,7 +49,9 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
 
         @Override
         public void close() {
-            end(this);
+            try (use) {
+                end(this);
+            }
         }
     }
 
@@ -71,6 +81,11 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
     /** Gives up the connection, until {@link #keep()}. */
     void drop() {
         link.drop();
+    }
+
+    /** See {@link RedisLink#forget()}. */
+    void forget() {
+        link.forget();
     }
 
     private synchronized RedisFuture<Void> begin(

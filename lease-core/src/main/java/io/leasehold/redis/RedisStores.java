@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.SuspendableClient;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.lettuce.core.ClientOptions;
@@ -62,7 +63,7 @@ public final class RedisStores implements AutoCloseable {
     private static final int THREADS = 2;
 
     private final ClientResources resources;
-    private final RedisClient client;
+    private final SuspendableClient<RedisClient> clients;
     private final RedisURI uri;
     private final String keyPrefix;
     private final RedisLink<StatefulRedisConnection<byte[], byte[]>> link;
@@ -74,15 +75,23 @@ public final class RedisStores implements AutoCloseable {
         this.uri = impatient(uri, options.timeout());
         this.keyPrefix = options.keyPrefix();
         this.resources = resources;
-        this.client = RedisClient.create(resources);
-        this.client.setOptions(clientOptions);
         RedisActivations activations = new RedisActivations();
-        this.client.addListener(activations);
+        this.clients = new SuspendableClient<>(
+                () -> {
+                    RedisClient client = RedisClient.create(resources);
+                    client.setOptions(clientOptions);
+                    client.addListener(activations);
+                    return client;
+                },
+                this::shutDown);
         this.notices = new RedisNotices(
-                () -> activations.whenActive(client.connectPubSubAsync(StringCodec.UTF8, this.uri)), options.timeout());
+                clients,
+                client -> activations.whenActive(client.connectPubSubAsync(StringCodec.UTF8, this.uri)),
+                options.timeout());
         // A server that is gone is not noticed by a connection that only waits for notices.
         this.link = new RedisLink<>(
-                () -> activations.whenActive(client.connectAsync(ByteArrayCodec.INSTANCE, this.uri)),
+                clients,
+                client -> activations.whenActive(client.connectAsync(ByteArrayCodec.INSTANCE, this.uri)),
                 options.timeout(),
                 notices::drop);
         this.serverCheck = new RedisServerCheck(link, location());
@@ -187,9 +196,31 @@ public final class RedisStores implements AutoCloseable {
         return scheme + "://" + address + '/' + uri.getDatabase();
     }
 
+    /**
+     * Closes both connections, for example before a snapshot of the process. Close the leases first. Until
+     * {@link #resume()}, calls still work, but are slower and keep no connection.
+     */
+    public void suspend() {
+        clients.suspend();
+    }
+
+    /** Ends a {@link #suspend() suspension}, so that connections are kept again. */
+    public void resume() {
+        clients.resume();
+    }
+
     /** Ends every connection and thread; waits a few seconds at most. */
     @Override
     public void close() {
+        long limitMs = CLOSING.toMillis();
+        try {
+            clients.close();
+        } finally {
+            resources.shutdown(0, limitMs, TimeUnit.MILLISECONDS).awaitUninterruptibly(limitMs);
+        }
+    }
+
+    private void shutDown(RedisClient client) {
         long limitMs = CLOSING.toMillis();
         try {
             client.shutdownAsync(0, limitMs, TimeUnit.MILLISECONDS).get(limitMs, TimeUnit.MILLISECONDS);
@@ -197,9 +228,9 @@ public final class RedisStores implements AutoCloseable {
             LOG.warn("Connections to {} may still be open", location(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } finally {
-            resources.shutdown(0, limitMs, TimeUnit.MILLISECONDS).awaitUninterruptibly(limitMs);
         }
+        link.forget();
+        notices.forget();
     }
 
     /** The builder that begins with a URI leaves its sentinels out. */

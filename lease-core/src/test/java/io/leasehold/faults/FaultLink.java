@@ -45,6 +45,10 @@ final class FaultLink {
         return ended;
     }
 
+    boolean isOpen() {
+        return !ended.isDone();
+    }
+
     boolean carriesNotices() {
         return forNotices;
     }

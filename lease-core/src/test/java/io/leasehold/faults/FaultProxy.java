@@ -52,6 +52,10 @@ public final class FaultProxy implements AutoCloseable {
         return listening.getLocalPort();
     }
 
+    public long openConnections() {
+        return links.stream().filter(FaultLink::isOpen).count();
+    }
+
     /**
      * The server is down: connections are cut, and so are new ones, at once. They are not refused, because a client that
      * tries again and again on one host comes to connect to itself, and then has the port.

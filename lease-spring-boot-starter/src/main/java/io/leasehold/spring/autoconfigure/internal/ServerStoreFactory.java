@@ -10,11 +10,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextAware;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
 
-/** Creates stores on a server. Their {@link StartupChecks} run once all beans exist. */
-public abstract class ServerStoreFactory implements StoreFactory, SmartInitializingSingleton, DisposableBean {
+/**
+ * Creates stores on a server. Their {@link StartupChecks} run once all beans exist. While the context is stopped, they keep no
+ * connection.
+ */
+public abstract class ServerStoreFactory
+        implements StoreFactory, SmartInitializingSingleton, SmartLifecycle, ApplicationContextAware, DisposableBean {
+    /** Stops after the leases are released, and before Spring Boot waits for the connections of its pool in phase 0. */
+    private static final int PHASE = 1;
+
     private static final Duration MIN_CALL_TIMEOUT = Duration.ofMillis(10);
     private static final Duration MAX_CALL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
@@ -23,11 +35,19 @@ public abstract class ServerStoreFactory implements StoreFactory, SmartInitializ
     private final StartupChecks startupChecks = new StartupChecks(
             CHECK_TIMEOUT, CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS, Workers.SHARED));
     private boolean instantiated;
+    private volatile boolean running;
+    private volatile BooleanSupplier contextIsClosed = () -> false;
     private final List<Check> checks = new ArrayList<>();
 
     protected abstract LeaseStore newLeaseStore(LeaseSettings settings);
 
     protected abstract StateStore newStateStore(LeaseSettings settings);
+
+    /** Gives up the connections that the stores own. Their calls must still work. */
+    protected void suspend() {}
+
+    /** Also called at the first start. */
+    protected void resume() {}
 
     @Override
     public final LeaseStore leaseStore(LeaseSettings settings) {
@@ -79,6 +99,40 @@ public abstract class ServerStoreFactory implements StoreFactory, SmartInitializ
             instantiated = true;
         }
         startupChecks.run(checks);
+    }
+
+    @Override
+    public void setApplicationContext(ApplicationContext context) {
+        if (context instanceof ConfigurableApplicationContext configurable) {
+            contextIsClosed = configurable::isClosed;
+        }
+    }
+
+    @Override
+    public void start() {
+        resume();
+        startupChecks.setPaused(false);
+        running = true;
+    }
+
+    /** A context that closes keeps the connections, because a leader renews while a scheduler awaits its termination. */
+    @Override
+    public void stop() {
+        running = false;
+        if (!contextIsClosed.getAsBoolean()) {
+            startupChecks.setPaused(true);
+            suspend();
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    @Override
+    public int getPhase() {
+        return PHASE;
     }
 
     @Override

@@ -32,6 +32,7 @@ final class StartupChecks {
     private final Executor retries;
     private final FailureCauses failures = new FailureCauses();
     private volatile boolean closed;
+    private volatile boolean paused;
 
     /**
      * @param timeout how long {@link #run} may delay the start
@@ -70,7 +71,7 @@ final class StartupChecks {
     private void scheduleRetry(List<Check> pending) {
         if (!pending.isEmpty()) {
             retries.execute(() -> scheduleRetry(
-                    pending.stream().filter(check -> !closed && !retry(check)).toList()));
+                    pending.stream().filter(check -> !closed && (paused || !retry(check))).toList()));
         }
     }
 
@@ -96,6 +97,11 @@ final class StartupChecks {
         } else {
             LOG.debug(NOT_YET, description, cause);
         }
+    }
+
+    /** While paused, retries are put off, so that they open no connection. */
+    void setPaused(boolean paused) {
+        this.paused = paused;
     }
 
     /** Ends the retries. */

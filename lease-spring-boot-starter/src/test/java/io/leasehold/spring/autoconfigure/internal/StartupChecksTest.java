@@ -76,6 +76,19 @@ class StartupChecksTest {
     }
 
     @Test
+    void aPausePutsTheRetriesOff() {
+        checks.run(List.of(this::failTwice));
+
+        checks.setPaused(true);
+        retries.remove().run();
+        assertThat(attempts).hasValue(1);
+
+        checks.setPaused(false);
+        retries.remove().run();
+        assertThat(attempts).hasValue(2);
+    }
+
+    @Test
     void closingEndsTheRetries() {
         checks.run(List.of(this::failTwice));
         checks.close();

@@ -41,6 +41,16 @@ public final class JdbcStoreFactory extends ServerStoreFactory {
         return stores(settings).state(settings.name());
     }
 
+    @Override
+    protected void suspend() {
+        stores.values().forEach(JdbcStores::suspend);
+    }
+
+    @Override
+    protected void resume() {
+        stores.values().forEach(JdbcStores::resume);
+    }
+
     private JdbcStores stores(LeaseSettings settings) {
         return stores.computeIfAbsent(
                 new JdbcStores.Options(

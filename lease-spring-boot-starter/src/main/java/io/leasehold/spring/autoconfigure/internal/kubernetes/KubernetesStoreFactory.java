@@ -10,8 +10,8 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -27,7 +27,7 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
     private final boolean namedLeases;
     private final boolean spread;
     private final ObjectProvider<KubernetesClient> clients;
-    private final Map<KubernetesStores.Options, KubernetesStores> apis = new HashMap<>();
+    private final Map<KubernetesStores.Options, KubernetesStores> apis = new ConcurrentHashMap<>();
 
     /** Takes the values of {@code lease.kubernetes.*}, whether {@code lease.leases} has entries, and {@code lease.spread}. */
     public KubernetesStoreFactory(
@@ -125,6 +125,16 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
 
     private String nameSource() {
         return objectName != null ? "lease.kubernetes.name" : "the lease's name";
+    }
+
+    @Override
+    protected void suspend() {
+        apis.values().forEach(KubernetesStores::suspend);
+    }
+
+    @Override
+    protected void resume() {
+        apis.values().forEach(KubernetesStores::resume);
     }
 
     @Override

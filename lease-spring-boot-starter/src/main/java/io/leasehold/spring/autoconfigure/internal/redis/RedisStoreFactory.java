@@ -51,6 +51,16 @@ public final class RedisStoreFactory extends ServerStoreFactory {
     }
 
     @Override
+    protected void suspend() {
+        stores.values().forEach(RedisStores::suspend);
+    }
+
+    @Override
+    protected void resume() {
+        stores.values().forEach(RedisStores::resume);
+    }
+
+    @Override
     public void destroy() {
         super.destroy();
         stores.values().forEach(RedisStores::close);

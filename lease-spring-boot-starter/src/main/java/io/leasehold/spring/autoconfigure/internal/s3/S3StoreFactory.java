@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure.internal.s3;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.SuspendableClient;
 import io.leasehold.s3.S3Stores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
@@ -23,7 +24,7 @@ public final class S3StoreFactory extends ServerStoreFactory {
     private final S3ClientSettings clientSettings;
     private final ObjectProvider<S3Client> clients;
     private final Map<S3Stores.Options, S3Stores> stores = new HashMap<>();
-    private @Nullable S3Client ownClient;
+    private @Nullable OwnS3Client ownClient;
 
     /** Takes the values of {@code lease.s3.*}, and the application's clients. */
     public S3StoreFactory(
@@ -92,9 +93,23 @@ public final class S3StoreFactory extends ServerStoreFactory {
                     "Mark one of them as @Primary, or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         if (ownClient == null) {
-            ownClient = clientSettings.newClient();
+            ownClient = new OwnS3Client(new SuspendableClient<>(clientSettings::newClient, S3Client::close));
         }
         return ownClient;
+    }
+
+    @Override
+    protected synchronized void suspend() {
+        if (ownClient != null) {
+            ownClient.clients().suspend();
+        }
+    }
+
+    @Override
+    protected synchronized void resume() {
+        if (ownClient != null) {
+            ownClient.clients().resume();
+        }
     }
 
     @Override
