@@ -47,7 +47,7 @@ class CodeBlocksTest {
     void everyBlockHasAKnownLanguage() {
         assertThat(Manual.pages().stream().flatMap(Page::blocks))
                 .allSatisfy(block ->
-                        assertThat(block.language()).isIn("java", "yaml", "sql", "json", "xml", "shell", "text"));
+                        assertThat(block.language()).isIn("java", "yaml", "sql", "json", "xml", "groovy", "shell", "text"));
     }
 
     static Stream<Block> javaBlocks() {

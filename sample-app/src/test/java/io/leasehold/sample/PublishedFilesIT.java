@@ -1,0 +1,93 @@
+package io.leasehold.sample;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.lang.module.ModuleFinder;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import javax.xml.parsers.DocumentBuilderFactory;
+import javax.xml.xpath.XPathConstants;
+import javax.xml.xpath.XPathFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringBootVersion;
+import org.w3c.dom.NodeList;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The library's jars and its metadata for Gradle. The test is here because the sample is built after them. */
+class PublishedFilesIT {
+    private static final String REQUIRED =
+            "/project/dependencies/dependency[not(optional='true' or scope='test' or scope='provided')]/";
+
+    private static List<String> inPom(String module, String path) throws Exception {
+        var pom = DocumentBuilderFactory.newInstance()
+                .newDocumentBuilder()
+                .parse(Path.of("..", module, "pom.xml").toFile());
+        var nodes = (NodeList) XPathFactory.newInstance().newXPath().evaluate(path, pom, XPathConstants.NODESET);
+        return IntStream.range(0, nodes.getLength())
+                .mapToObj(i -> nodes.item(i).getTextContent().strip())
+                .toList();
+    }
+
+    private static JsonNode variants(String module) {
+        return JsonMapper.shared()
+                .readTree(Path.of("..", module, "target", "module.json"))
+                .required("variants");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "lease-core, '', io.leasehold",
+        "lease-core, -contracts, io.leasehold.contracts",
+        "lease-spring-boot-starter, '', io.leasehold.spring"
+    })
+    void aJarHasItsModuleNameAndTheLicence(String module, String classifier, String name) throws Exception {
+        String version = inPom(".", "/project/version").get(0);
+        Path jar = Path.of("..", module, "target", module + "-" + version + classifier + ".jar");
+
+        assertThat(ModuleFinder.of(jar).find(name)).isPresent();
+        try (FileSystem files = FileSystems.newFileSystem(jar)) {
+            assertThat(files.getPath("META-INF/LICENSE")).hasSameBinaryContentAs(Path.of("../LICENSE"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease-core", "lease-spring-boot-starter"})
+    void gradleGetsTheDependenciesOfThePom(String module) throws Exception {
+        List<String> groups = inPom(module, REQUIRED + "groupId");
+        List<String> artifacts = inPom(module, REQUIRED + "artifactId");
+
+        assertThat(inPom(module, "/project/comment()")).contains("do_not_remove: published-with-gradle-metadata");
+        assertThat(variants(module)).hasSize(2).allSatisfy(variant -> {
+            assertThat(variant.findValuesAsString("group")).isEqualTo(groups);
+            assertThat(variant.findValuesAsString("module")).isEqualTo(artifacts);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease-core", "lease-spring-boot-starter"})
+    void gradleOnlyPrefersTheVersionsThatMavenResolves(String module) throws Exception {
+        assumeTrue(
+                inPom(".", "/project/properties/spring-boot.version").contains(SpringBootVersion.getVersion()),
+                "A profile has chosen another Spring Boot");
+        List<String> jars = List.of(System.getProperty("java.class.path").split(File.pathSeparator, -1));
+
+        assertThat(variants(module).findParents("module"))
+                .filteredOn(dependency -> !dependency.required("group").asString().equals("io.leasehold"))
+                .isNotEmpty()
+                .allSatisfy(dependency -> {
+                    JsonNode version = dependency.required("version");
+                    assertThat(version.propertyNames()).containsExactly("prefers");
+                    String jar = dependency.required("module").asString() + "-"
+                            + version.required("prefers").asString() + ".jar";
+                    assertThat(jars).as(jar).anyMatch(path -> path.endsWith(File.separator + jar));
+                });
+    }
+}
