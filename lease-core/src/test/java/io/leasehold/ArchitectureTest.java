@@ -201,6 +201,13 @@ class ArchitectureTest {
             .because("what is written down is read as strictly by every store");
 
     @ArchTest
+    static final ArchRule NO_DATA_BINDING = noClasses()
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("tools.jackson.databind..")
+            .because("its set-up delays the first election, and its reflection needs metadata in a native image");
+
+    @ArchTest
     static final ArchRule LETTUCE_IN_ONE_PLACE = noClasses()
             .that()
             .resideOutsideOfPackage("io.leasehold.redis")

@@ -13,13 +13,11 @@ import io.leasehold.internal.telemetry.LeaseCounters;
 import io.leasehold.internal.telemetry.Observers;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.slf4j.LoggerFactory;
 import org.slf4j.helpers.NOPLogger;
@@ -32,10 +30,6 @@ final class WarmUp implements LeaseListener {
             lead(store, states, leases);
             lead(store, states, leases);
             Json.readLease(Json.write(Objects.requireNonNull(store.read().record())));
-            // Jackson inspects each map class on first use.
-            Json.readState(Json.write(new StateRecord("-", "-", 1, 0, states.snapshot())));
-            Json.readSegment(Json.write(new Json.Segment("-", "-", 1, 0, false, Map.of())), 1);
-            Json.readEntries(Json.writeEntries(states.snapshot()));
         } catch (LeaseStoreException | Json.UnreadableException | RuntimeException e) {
             LoggerFactory.getLogger(WarmUp.class).debug("The warm-up failed", e);
         }

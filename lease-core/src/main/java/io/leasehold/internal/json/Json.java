@@ -1,66 +1,26 @@
 package io.leasehold.internal.json;
 
-import com.fasterxml.jackson.annotation.JsonSetter;
-import com.fasterxml.jackson.annotation.Nulls;
 import io.leasehold.state.StateRecord;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.StateVersion;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.StreamReadConstraints;
-import tools.jackson.core.StreamReadFeature;
-import tools.jackson.core.TokenStreamLocation;
-import tools.jackson.core.json.JsonFactory;
-import tools.jackson.core.type.TypeReference;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.MapperFeature;
-import tools.jackson.databind.PropertyNamingStrategies;
-import tools.jackson.databind.cfg.CoercionAction;
-import tools.jackson.databind.cfg.CoercionInputShape;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The JSON formats of the stores. Reading is strict: it converts no types, and refuses missing, null and duplicate fields and
  * trailing tokens. It ignores unknown fields, because a later version may add some. Thread-safe.
  *
- * <p>The names and the order of the record components are the stored format. Jackson binds them by reflection, so each record
- * is listed in {@code META-INF/native-image}.
+ * <p>The names and the order of the fields that are written here are the stored format.
  */
 public final class Json {
     /** A longer ttl is a fault of the writer. */
     private static final Duration MAX_TTL = Duration.ofDays(365);
 
     private static final String DIRECTORY = "directory";
-
-    private static final TypeReference<SortedMap<String, String>> ENTRIES = new TypeReference<>() {};
-
-    private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
-                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .streamReadConstraints(StreamReadConstraints.builder()
-                            .maxStringLength(Integer.MAX_VALUE)
-                            .maxNameLength(Integer.MAX_VALUE)
-                            .build())
-                    .build())
-            .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
-            .disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-            .changeDefaultNullHandling(nulls -> JsonSetter.Value.construct(Nulls.FAIL, Nulls.FAIL))
-            .withCoercionConfigDefaults(coercions -> {
-                for (CoercionInputShape shape : CoercionInputShape.values()) {
-                    coercions.setCoercion(shape, CoercionAction.Fail);
-                }
-            })
-            .build();
 
     private Json() {}
 
@@ -90,112 +50,108 @@ public final class Json {
         }
     }
 
-    private record StoredLease(
-            String holder,
-            String claim,
-            long epoch,
-            long sequence,
-            String ttl,
-            String expiresAt,
-            boolean released,
-            String state,
-            String process,
-            String terms) {}
-
-    private record StoredState(String lease, String holder, long epoch, long sequence, Map<String, String> entries) {}
-
     public static byte[] write(LeaseRecord record) {
-        return MAPPER.writeValueAsBytes(toTree(record));
+        return toFields(record).toBytes();
     }
 
     /** Adds the identity of the directory that the record is written into. */
     public static byte[] write(LeaseRecord record, long directory) {
-        return MAPPER.writeValueAsBytes(toTree(record).put(DIRECTORY, directory));
+        return toFields(record).with(DIRECTORY, directory).toBytes();
     }
 
-    private static ObjectNode toTree(LeaseRecord record) {
-        return MAPPER.valueToTree(new StoredLease(
-                record.holder(),
-                record.claim(),
-                record.epoch(),
-                record.sequence(),
-                record.ttl().toString(),
-                record.expiresAt().toString(),
-                record.released(),
-                record.state().toString(),
-                record.process(),
-                record.terms()));
+    private static Fields toFields(LeaseRecord record) {
+        return new Fields()
+                .with("holder", record.holder())
+                .with("claim", record.claim())
+                .with("epoch", record.epoch())
+                .with("sequence", record.sequence())
+                .with("ttl", record.ttl().toString())
+                .with("expires_at", record.expiresAt().toString())
+                .with("released", record.released())
+                .with("state", record.state().toString())
+                .with("process", record.process())
+                .with("terms", record.terms());
     }
 
     public static byte[] write(Marker marker) {
-        return MAPPER.writeValueAsBytes(marker);
+        return new Fields()
+                .with("kind", marker.kind())
+                .with("lease", marker.lease())
+                .with("id", marker.id())
+                .toBytes();
     }
 
     public static byte[] write(Segment segment) {
-        return MAPPER.writeValueAsBytes(segment);
+        return new Fields()
+                .with("lease", segment.lease())
+                .with("holder", segment.holder())
+                .with("epoch", segment.epoch())
+                .with("sequence", segment.sequence())
+                .with("seeded", segment.seeded())
+                .with("entries", segment.entries())
+                .toBytes();
     }
 
     public static byte[] write(StateRecord state) {
-        return MAPPER.writeValueAsBytes(new StoredState(
-                state.leaseId(), state.holder(), state.epoch(), state.sequence(), new TreeMap<>(state.entries())));
+        return new Fields()
+                .with("lease", state.leaseId())
+                .with("holder", state.holder())
+                .with("epoch", state.epoch())
+                .with("sequence", state.sequence())
+                .with("entries", state.entries())
+                .toBytes();
     }
 
     /** Writes only the entries, for a store that keeps the rest of the state in its own fields. */
     public static byte[] writeEntries(Map<String, String> entries) {
-        return MAPPER.writeValueAsBytes(new TreeMap<>(entries));
+        return Fields.of(entries).toBytes();
     }
 
     public static LeaseRecord readLease(byte[] contents) throws UnreadableException {
-        LeaseRecord record = toLease(parse(contents));
+        LeaseRecord record = toLease(Fields.parse(contents));
         require(record.epoch() > 0, "epoch is out of range");
         return record;
     }
 
     /** Refuses a record of another epoch. */
     public static LeaseRecord readLease(byte[] contents, long epoch) throws UnreadableException {
-        LeaseRecord record = toLease(parse(contents));
+        LeaseRecord record = toLease(Fields.parse(contents));
         requireEpoch(epoch, record.epoch());
         return record;
     }
 
     /** Refuses a record of another epoch, and a record that names another directory. */
     public static LeaseRecord readLease(byte[] contents, long epoch, long directory) throws UnreadableException {
-        ObjectNode tree = parse(contents);
-        LeaseRecord record = toLease(tree);
+        Fields fields = Fields.parse(contents);
+        LeaseRecord record = toLease(fields);
         requireEpoch(epoch, record.epoch());
-        if (tree.has(DIRECTORY)) {
-            JsonNode named = tree.get(DIRECTORY);
-            require(named.isInt() || named.isLong(), "directory has the wrong type");
+        if (fields.has(DIRECTORY)) {
+            require(fields.has(DIRECTORY, Long.class), "directory has the wrong type");
             require(
-                    named.longValue() == directory,
+                    fields.get(DIRECTORY, Long.class) == directory,
                     "it was written into another directory, of which this one is a copy");
         }
         return record;
     }
 
-    private static LeaseRecord toLease(ObjectNode tree) throws UnreadableException {
-        // Format 1 has no state.
-        if (!tree.has("state")) {
-            tree.put("state", "");
-        }
-        // A record is valid without its process and its history, so damage to them counts as empty.
-        for (String optional : List.of("process", "terms")) {
-            if (!tree.path(optional).isString()) {
-                tree.put(optional, "");
-            }
-        }
-        StoredLease lease = bind(tree, StoredLease.class);
+    private static LeaseRecord toLease(Fields fields) throws UnreadableException {
         return term(
-                        lease.holder(),
-                        lease.claim(),
-                        lease.epoch(),
-                        lease.sequence(),
-                        lease.ttl(),
-                        lease.expiresAt(),
-                        lease.released(),
-                        lease.state(),
-                        lease.process())
-                .withTerms(lease.terms());
+                        fields.get("holder", String.class),
+                        fields.get("claim", String.class),
+                        fields.get("epoch", Long.class),
+                        fields.get("sequence", Long.class),
+                        fields.get("ttl", String.class),
+                        fields.get("expires_at", String.class),
+                        fields.get("released", Boolean.class),
+                        // Format 1 has no state.
+                        fields.has("state") ? fields.get("state", String.class) : "",
+                        textOrEmpty(fields, "process"))
+                .withTerms(textOrEmpty(fields, "terms"));
+    }
+
+    /** A record is valid without its process and its history, so damage to them counts as empty. */
+    private static String textOrEmpty(Fields fields, String name) throws UnreadableException {
+        return fields.has(name, String.class) ? fields.get(name, String.class) : "";
     }
 
     /** Validates the fields of a lease record, which a store may keep in columns. The result has no history of terms. */
@@ -226,28 +182,42 @@ public final class Json {
     }
 
     public static Marker readMarker(byte[] contents) throws UnreadableException {
-        return bind(parse(contents), Marker.class);
+        Fields fields = Fields.parse(contents);
+        return new Marker(
+                fields.get("kind", String.class), fields.get("lease", String.class), fields.get("id", String.class));
     }
 
     /** Refuses a segment of another epoch. */
     public static Segment readSegment(byte[] contents, long epoch) throws UnreadableException {
-        Segment segment = bind(parse(contents), Segment.class);
+        Fields fields = Fields.parse(contents);
+        Segment segment = new Segment(
+                fields.get("lease", String.class),
+                fields.get("holder", String.class),
+                fields.get("epoch", Long.class),
+                fields.get("sequence", Long.class),
+                fields.get("seeded", Boolean.class),
+                entriesOf(fields));
         requireEpoch(epoch, segment.epoch());
         return segment;
     }
 
     public static StateRecord readState(byte[] contents) throws UnreadableException {
-        StoredState state = bind(parse(contents), StoredState.class);
-        require(state.epoch() > 0 && state.sequence() >= 0, "epoch or sequence is out of range");
-        return new StateRecord(state.lease(), state.holder(), state.epoch(), state.sequence(), state.entries());
+        Fields fields = Fields.parse(contents);
+        String lease = fields.get("lease", String.class);
+        String holder = fields.get("holder", String.class);
+        long epoch = fields.get("epoch", Long.class);
+        long sequence = fields.get("sequence", Long.class);
+        Map<String, String> entries = entriesOf(fields);
+        require(epoch > 0 && sequence >= 0, "epoch or sequence is out of range");
+        return new StateRecord(lease, holder, epoch, sequence, entries);
+    }
+
+    private static Map<String, String> entriesOf(Fields fields) throws UnreadableException {
+        return fields.get("entries", Fields.class).toEntries("entries is missing or has the wrong type");
     }
 
     public static SortedMap<String, String> readEntries(byte[] contents) throws UnreadableException {
-        try {
-            return MAPPER.treeToValue(parse(contents), ENTRIES);
-        } catch (JacksonException e) {
-            throw new UnreadableException("an entry is not a string");
-        }
+        return Fields.parse(contents).toEntries("an entry is not a string");
     }
 
     /** Refuses contents that reach the limit of a read, because they may be truncated. */
@@ -266,33 +236,6 @@ public final class Json {
     private static void require(boolean valid, String reason) throws UnreadableException {
         if (!valid) {
             throw new UnreadableException(reason);
-        }
-    }
-
-    /** Parses before binding, because binding would skip unknown fields without checking their encoding. */
-    private static ObjectNode parse(byte[] contents) throws UnreadableException {
-        try {
-            if (MAPPER.readTree(contents) instanceof ObjectNode tree) {
-                return tree;
-            }
-            throw new UnreadableException("it is not a JSON object");
-        } catch (JacksonException e) {
-            // Jackson's own message quotes the contents.
-            TokenStreamLocation at = e.getLocation();
-            String kind = e.getClass().getSimpleName();
-            throw new UnreadableException(
-                    at == null ? kind : kind + " in line " + at.getLineNr() + ", column " + at.getColumnNr());
-        }
-    }
-
-    private static <T extends Record> T bind(ObjectNode tree, Class<T> type) throws UnreadableException {
-        try {
-            return MAPPER.treeToValue(tree, type);
-        } catch (JacksonException e) {
-            // Only the first element of the path is a field. The next one would be a key of the state.
-            String field =
-                    e.getPath().isEmpty() ? "a field" : e.getPath().get(0).getPropertyName();
-            throw new UnreadableException(field + " is missing or has the wrong type");
         }
     }
 }

@@ -11,16 +11,12 @@ import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.state.StateRecord;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.StateVersion;
-import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Instances of different releases share the stores, so the bytes must not change. */
 class JsonTest {
@@ -128,15 +124,31 @@ class JsonTest {
     }
 
     @Test
-    void everyRecordHasReflectionMetadataForNativeImages() throws Exception {
-        String path = "/META-INF/native-image/io.leasehold/lease-core/reflect-config.json";
-        try (InputStream metadata = Objects.requireNonNull(Json.class.getResourceAsStream(path))) {
-            assertThat(Arrays.stream(Json.class.getDeclaredClasses())
-                            .filter(Class::isRecord)
-                            .map(Class::getName))
-                    .containsExactlyInAnyOrderElementsOf(
-                            JsonMapper.shared().readTree(metadata).findValuesAsString("name"));
-        }
+    void anUnknownFieldMayHaveAnyType() throws Exception {
+        String later = "\"later\":[null,1.5,99999999999999999999,{\"epoch\":[true]}],";
+
+        assertThat(Json.readLease(bytes("{" + later + LEASE_FIELDS + "}"))).isEqualTo(LEASE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"null", "\"7\"", "7.0", "[7]", "true", "18446744073709551623"})
+    void aNumberIsNeverConverted(String epoch) {
+        byte[] stored = bytes("{" + LEASE_FIELDS.replace("\"epoch\":7", "\"epoch\":" + epoch) + "}");
+
+        assertThatThrownBy(() -> Json.readLease(stored)).hasMessage("epoch is missing or has the wrong type");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "[]", "{", "{\"a\":", "{\"a\":[", "{}{}", "{} 1"})
+    void onlyOneWholeObjectIsRead(String contents) {
+        assertThatThrownBy(() -> Json.readEntries(bytes(contents))).isInstanceOf(UnreadableException.class);
+    }
+
+    @Test
+    void deepNestingIsRefusedBeforeTheStackOverflows() {
+        byte[] stored = bytes("{\"later\":" + "[".repeat(100_000));
+
+        assertThatThrownBy(() -> Json.readLease(stored)).isInstanceOf(UnreadableException.class);
     }
 
     private static byte[] state(String entries) {
