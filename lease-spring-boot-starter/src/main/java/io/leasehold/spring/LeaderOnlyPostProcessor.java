@@ -118,7 +118,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
 
     @Override
     protected boolean isEligible(Class<?> targetClass) {
-        return registry().interceptsMethods() && super.isEligible(targetClass);
+        return registry().interceptsMethods() && registry().isCandidate(targetClass) && super.isEligible(targetClass);
     }
 
     LeaderOnlyRegistry registry() {

@@ -19,7 +19,6 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.env.Environment;
 
 /** The {@link LeaderOnly} methods of an application context, and the containers that deliver messages to them. Thread-safe. */
@@ -32,6 +31,7 @@ public final class LeaderOnlyRegistry {
     private final boolean interceptsMethods;
     private final ScheduledMethods scheduled;
 
+    private final CandidateClasses candidates = new CandidateClasses();
     private final Map<Class<?>, Boolean> isAnnotated = new ConcurrentHashMap<>();
     private final Set<AnnotatedBean> annotatedBeans = ConcurrentHashMap.newKeySet();
     private final Map<LeaderOnlyMethod, String> methods = new ConcurrentHashMap<>();
@@ -56,6 +56,11 @@ public final class LeaderOnlyRegistry {
 
     public boolean interceptsMethods() {
         return interceptsMethods;
+    }
+
+    /** False if the class certainly has no annotated method. */
+    public boolean isCandidate(Class<?> type) {
+        return candidates.contains(type);
     }
 
     public Stream<Object> annotatedSingletons() {
@@ -108,7 +113,7 @@ public final class LeaderOnlyRegistry {
     /** Registers a bean that is being created, and returns whether it is annotated. */
     public boolean add(String name, Class<?> type) {
         sources.requireNoStreamInChild(name, type);
-        if (!AnnotationUtils.isCandidateClass(type, LeaderOnly.class)) {
+        if (!candidates.contains(type)) {
             return false;
         }
         // Not computeIfAbsent: an expression in a listener's id can create further beans.
@@ -161,7 +166,7 @@ public final class LeaderOnlyRegistry {
 
     private boolean needsPostProcessing(Class<?> type) {
         try {
-            return isAnnotated.getOrDefault(type, true) && LeaderOnlyMethod.needsPostProcessing(type);
+            return candidates.contains(type) && LeaderOnlyMethod.needsPostProcessing(type);
         } catch (IllegalStateException | LinkageError unloadable) {
             // The class needs a missing library.
             return false;

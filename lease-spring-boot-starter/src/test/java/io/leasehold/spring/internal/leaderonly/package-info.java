@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.spring.internal.leaderonly;
+
+import org.jspecify.annotations.NullMarked;
