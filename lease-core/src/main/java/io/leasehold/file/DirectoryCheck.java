@@ -217,7 +217,6 @@ final class DirectoryCheck {
         }
     }
 
-    /** The file stores rely on atomic renames and exclusive links as POSIX has them. */
     /** {@link Files#exists} is also false for a path that this user may not reach. */
     private void requireReachable() {
         Path visible = path.getParent();
@@ -235,6 +234,7 @@ final class DirectoryCheck {
         }
     }
 
+    /** The file stores rely on atomic renames and exclusive links as POSIX has them. */
     private void requireSupported() {
         if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             throw unsuitable(

@@ -1,5 +1,9 @@
 package io.leasehold.spring.autoconfigure;
 
+import java.util.stream.Stream;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.TypeReference;
+import org.springframework.util.ClassUtils;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -18,7 +22,6 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "com.zaxxer.hikari.HikariDataSource",
             "org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer",
             "org.springframework.boot.jdbc.DataSourceUnwrapper",
-            "org.springframework.boot.mongodb.autoconfigure.MongoProperties",
             "org.springframework.boot.sql.init.DatabaseInitializationMode",
             "org.springframework.data.mongodb.MongoDatabaseFactory",
             "org.springframework.data.mongodb.MongoTransactionManager",
@@ -35,6 +38,28 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager",
             "org.hibernate.internal.SessionImpl", "isDirty");
 
+    /** Their methods are found by name, because they differ between the versions of Spring Boot. */
+    private static final List<String> VERSIONED_TYPES = List.of(
+            "io.awspring.cloud.sqs.listener.ContainerOptions",
+            "org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry",
+            "org.springframework.boot.actuate.health.CompositeHealthContributor",
+            "org.springframework.boot.actuate.health.Health",
+            "org.springframework.boot.actuate.health.Health$Builder",
+            "org.springframework.boot.actuate.health.HealthContributor",
+            "org.springframework.boot.autoconfigure.mongo.MongoConnectionDetails",
+            "org.springframework.boot.autoconfigure.mongo.MongoProperties",
+            "org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails",
+            "org.springframework.boot.mongodb.autoconfigure.MongoProperties",
+            "org.springframework.data.redis.listener.RedisMessageListenerContainer");
+
+    private static final List<String> HEALTH_PROXIES = List.of(
+            "org.springframework.boot.actuate.health.HealthEndpointGroup",
+            "org.springframework.boot.actuate.health.HealthEndpointGroups",
+            "org.springframework.boot.actuate.health.HealthEndpointGroupsPostProcessor",
+            "org.springframework.boot.actuate.health.HealthIndicator",
+            "org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup",
+            "org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups");
+
     @Override
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
         hints.resources()
@@ -43,6 +68,11 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
 
         ReflectionHints reflection = hints.reflection();
         OPTIONAL_TYPES.forEach(name -> reflection.registerTypeIfPresent(loader, name));
+        Stream.concat(VERSIONED_TYPES.stream(), HEALTH_PROXIES.stream())
+                .forEach(name -> reflection.registerTypeIfPresent(loader, name, MemberCategory.INVOKE_PUBLIC_METHODS));
+        HEALTH_PROXIES.stream()
+                .filter(name -> ClassUtils.isPresent(name, loader))
+                .forEach(name -> hints.proxies().registerJdkProxy(TypeReference.of(name)));
         GETTERS.forEach((name, getter) -> reflection.registerTypeIfPresent(
                 loader, name, type -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE)));
         reflection.registerTypeIfPresent(loader, "io.lettuce.core.RedisClient", type -> type.withField("redisURI"));

@@ -1,5 +1,10 @@
 package io.leasehold.spring.autoconfigure;
 
+import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroupsPostProcessor;
+import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
+import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
@@ -108,10 +113,28 @@ class RuntimeHintsTest {
     void membersThatAreReadByNameHaveHints() {
         assertThat(HINTS)
                 .matches(reflection().onMethodInvocation(DataSourceTransactionManager.class, "getDataSource"))
+                .matches(reflection().onMethodInvocation(RabbitListenerEndpointRegistry.class, "getListenerContainer"))
+                .matches(reflection().onMethodInvocation(MongoConnectionDetails.class, "getConnectionString"))
                 .matches(reflection().onFieldAccess(RedisClient.class, "redisURI"))
                 .matches(reflection().onFieldAccess(LeaseProperties.class, "ttl"))
                 .matches(reflection().onFieldAccess(LeaseProperties.Named.class, "partitions"))
                 .matches(reflection().onFieldAccess(LeaseJdbcProperties.class, "initializeSchema"));
+    }
+
+    @Test
+    void theProxiesOfTheLeadersHealthGroupHaveHints() {
+        new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withPropertyValues("lease.name=orders", "lease.store=none", "management.health.leader.enabled=true")
+                .run(context -> {
+                    HealthEndpointGroups groups = context.getBean(HealthEndpointGroupsPostProcessor.class)
+                            .postProcessHealthEndpointGroups(HealthEndpointGroups.of(mock(), Map.of()));
+
+                    assertThat(HINTS)
+                            .matches(proxies().forInterfaces(groups.getClass().getInterfaces()))
+                            .matches(proxies().forInterfaces(groups.getPrimary().getClass().getInterfaces()))
+                            .matches(reflection().onMethodInvocation(HealthEndpointGroup.class, "isMember"));
+                });
     }
 
     @Test

@@ -82,7 +82,7 @@ public final class MongoStoreFactory extends ServerStoreFactory {
         throw new LeaseConfigurationException(
                 "The store 'mongodb' requires a com.mongodb.client.MongoClient bean, and there is none. A reactive client"
                         + " can't be used.",
-                "Add spring-boot-starter-mongodb, or define the bean. Spring Boot creates none if the application defines"
-                        + " its own MongoDatabaseFactory.");
+                "Add spring-boot-starter-mongodb (on Spring Boot 3.5, spring-boot-starter-data-mongodb), or define the bean."
+                        + " Spring Boot creates none if the application defines its own MongoDatabaseFactory.");
     }
 }
