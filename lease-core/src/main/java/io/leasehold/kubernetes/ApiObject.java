@@ -88,7 +88,10 @@ final class ApiObject<T extends HasMetadata> {
     /** The object as it was created; null where there is one already. */
     @Nullable
     T create(T object) throws LeaseStoreException {
-        return ask("create", CREATE_CONFLICTS, client -> objects(client).resource(object).create());
+        return ask(
+                "create",
+                CREATE_CONFLICTS,
+                client -> objects(client).resource(object).create());
     }
 
     /**
@@ -97,7 +100,10 @@ final class ApiObject<T extends HasMetadata> {
      */
     @Nullable
     T replace(T object) throws LeaseStoreException {
-        return ask("update", UPDATE_CONFLICTS, client -> objects(client).resource(object).update());
+        return ask(
+                "update",
+                UPDATE_CONFLICTS,
+                client -> objects(client).resource(object).update());
     }
 
     /**
@@ -197,10 +203,7 @@ final class ApiObject<T extends HasMetadata> {
         SelfSubjectAccessReview answered = ask(
                 "review access to",
                 Set.of(),
-                client -> client.authorization()
-                        .v1()
-                        .selfSubjectAccessReview()
-                        .create(question));
+                client -> client.authorization().v1().selfSubjectAccessReview().create(question));
         return answered == null ? null : answered.getStatus();
     }
 

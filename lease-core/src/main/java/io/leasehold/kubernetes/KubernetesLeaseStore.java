@@ -180,8 +180,8 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     @Override
     public Closeable watch(Runnable onChange) {
         object.requireWatchPermissions();
-        return api.start(
-                client -> new LeaseWatch(object.objects(client).withName(name).runnableInformer(0), location, onChange));
+        return api.start(client ->
+                new LeaseWatch(object.objects(client).withName(name).runnableInformer(0), location, onChange));
     }
 
     @Override

@@ -33,7 +33,8 @@ record Overview(
         Map<String, List<Integer>> partitions = instances.partitions();
         long owned = partitions.values().stream()
                 .flatMap(List::stream)
-                .filter(partition -> !abandoned.contains(view.assignment(partition).member()))
+                .filter(partition ->
+                        !abandoned.contains(view.assignment(partition).member()))
                 .count();
         return new Overview(
                 view,

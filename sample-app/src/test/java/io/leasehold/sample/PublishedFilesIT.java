@@ -80,7 +80,8 @@ class PublishedFilesIT {
         List<String> jars = List.of(System.getProperty("java.class.path").split(File.pathSeparator, -1));
 
         assertThat(variants(module).findParents("module"))
-                .filteredOn(dependency -> !dependency.required("group").asString().equals("io.leasehold"))
+                .filteredOn(
+                        dependency -> !dependency.required("group").asString().equals("io.leasehold"))
                 .isNotEmpty()
                 .allSatisfy(dependency -> {
                     JsonNode version = dependency.required("version");

@@ -115,7 +115,12 @@ final class LeaderMarker {
     /** A hash, so no text from the store becomes a path. Clones can draw equal ids, so it covers the epoch and the history. */
     private static String name(LeaseRecord record, long sequence) {
         String renewal = String.join(
-                "\n", record.holder(), record.claim(), record.epoch() + "/" + sequence, record.process(), record.terms());
+                "\n",
+                record.holder(),
+                record.claim(),
+                record.epoch() + "/" + sequence,
+                record.process(),
+                record.terms());
         return UUID.nameUUIDFromBytes(renewal.getBytes(StandardCharsets.UTF_8)).toString();
     }
 
@@ -139,7 +144,10 @@ final class LeaderMarker {
 
     /** Deletes the markers of crashed leaders. A file notes the hour, so that many leases don't each list the directory. */
     private void removeLeftovers(Path directory) throws IOException {
-        if (!directory.resolve("cleaned-" + clock.millis() / KEPT.toMillis()).toFile().createNewFile()) {
+        if (!directory
+                .resolve("cleaned-" + clock.millis() / KEPT.toMillis())
+                .toFile()
+                .createNewFile()) {
             return;
         }
         FileTime limit = FileTime.from(clock.instant().minus(KEPT));

@@ -59,8 +59,7 @@ final class LinuxCrashDetector implements CrashDetector {
 
     @Override
     public boolean hasEnded(String process, boolean overdue) throws IOException {
-        return hasEnded(
-                process, process.equals(seenHere) ? Set.of(Presence.ABSENT, Presence.REPLACED) : Set.of());
+        return hasEnded(process, process.equals(seenHere) ? Set.of(Presence.ABSENT, Presence.REPLACED) : Set.of());
     }
 
     /** For a process that has left a marker. Its PID has to be unused, because CRIU restores a process with the same one. */

@@ -118,7 +118,8 @@ class LeaderMarkerTest {
 
         Machine snapshot() throws IOException {
             Machine clone = new Machine("clone");
-            Files.createDirectory(clone.own(), PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(own())));
+            Files.createDirectory(
+                    clone.own(), PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(own())));
             for (Path marker : markers()) {
                 Files.copy(marker, clone.own().resolve(marker.getFileName()));
             }

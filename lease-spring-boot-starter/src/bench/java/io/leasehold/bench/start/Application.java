@@ -46,8 +46,9 @@ final class Application {
         void work() {
             jdbc.sql("select 1").query().singleValue();
             if (reported.compareAndSet(false, true)) {
-                System.out.println(FIRST_RUN + ManagementFactory.getRuntimeMXBean().getUptime() + " "
-                        + ManagementFactory.getClassLoadingMXBean().getTotalLoadedClassCount());
+                System.out.println(
+                        FIRST_RUN + ManagementFactory.getRuntimeMXBean().getUptime() + " "
+                                + ManagementFactory.getClassLoadingMXBean().getTotalLoadedClassCount());
             }
         }
     }

@@ -63,7 +63,8 @@ final class Instance implements AutoCloseable {
         try {
             return firstRun.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IllegalStateException("The job hasn't run. The application's output:\n" + String.join("\n", log), e);
+            throw new IllegalStateException(
+                    "The job hasn't run. The application's output:\n" + String.join("\n", log), e);
         }
     }
 

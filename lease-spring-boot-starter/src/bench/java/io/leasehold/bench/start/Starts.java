@@ -32,8 +32,10 @@ final class Starts {
     }
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        try (EmbeddedPostgres server =
-                EmbeddedPostgres.builder().setServerConfig("fsync", "on").setServerConfig("synchronous_commit", "on").start()) {
+        try (EmbeddedPostgres server = EmbeddedPostgres.builder()
+                .setServerConfig("fsync", "on")
+                .setServerConfig("synchronous_commit", "on")
+                .start()) {
             Starts starts = new Starts(server);
             starts.measure(selectedVariants(), Integer.getInteger("leasehold.bench.rounds", 7));
             starts.print();

@@ -43,7 +43,11 @@ import org.springframework.core.env.Environment;
  * <p>Comes after Spring Integration's auto-configuration, so that the endpoints of annotated methods exist when the leases look
  * for them.
  */
-@AutoConfiguration(afterName = {"org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration", "org.springframework.boot.autoconfigure.integration.IntegrationAutoConfiguration"})
+@AutoConfiguration(
+        afterName = {
+            "org.springframework.boot.integration.autoconfigure.IntegrationAutoConfiguration",
+            "org.springframework.boot.autoconfigure.integration.IntegrationAutoConfiguration"
+        })
 @Conditional(OnEnabled.class)
 @EnableConfigurationProperties(LeaseProperties.class)
 @Import(LeasesRegistrar.class)

@@ -36,7 +36,8 @@ final class StoreAdvice {
                 new StringBuilder("Add the lines of one store to application.properties, the same for all instances.");
         List<String> others = new ArrayList<>();
         for (Store store : SERVERS) {
-            if (lack(store) == null && (store != Store.MONGODB || !beansOf(MONGO_CLIENT).isEmpty())) {
+            if (lack(store) == null
+                    && (store != Store.MONGODB || !beansOf(MONGO_CLIENT).isEmpty())) {
                 action.append("\n\n").append(lines(store));
             } else {
                 others.add(key(store));
@@ -60,10 +61,12 @@ final class StoreAdvice {
                         + "\nlease.jdbc.initialize-schema=always" + dataSourceLine();
             case MONGODB -> "# In the application's MongoDB" + choice;
             case KUBERNETES -> "# In Kubernetes. The service account needs a Role for Leases and ConfigMaps" + choice;
-            case REDIS -> "# In the application's Redis, unless it is a cluster. A Redis failover can lose writes" + choice;
+            case REDIS ->
+                "# In the application's Redis, unless it is a cluster. A Redis failover can lose writes" + choice;
             case S3 -> "# In an S3 bucket" + choice + "\nlease.s3.bucket=<name of an existing bucket>";
             case FILE -> "# In a directory that all instances share" + choice + "\nlease.file.path=<absolute path>";
-            case NONE -> "# Only for a single instance, which always leads. Its checkpoints may be in memory only" + choice;
+            case NONE ->
+                "# Only for a single instance, which always leads. Its checkpoints may be in memory only" + choice;
         };
     }
 

@@ -93,7 +93,8 @@ final class LeaseEndpoint {
      * have the page's path, so the same access rules and proxy routes apply to them.
      */
     @ReadOperation(produces = "text/html;charset=UTF-8")
-    WebEndpointResponse<Resource> page(@Selector String view, @org.springframework.lang.Nullable @Nullable String file) {
+    WebEndpointResponse<Resource> page(
+            @Selector String view, @org.springframework.lang.Nullable @Nullable String file) {
         String extension = file == null ? "html" : file;
         String type = PAGE_FILES.get(extension);
         if (!view.equals("ui") || type == null) {
@@ -111,7 +112,8 @@ final class LeaseEndpoint {
      *     part again
      */
     @WriteOperation
-    WebEndpointResponse<Answer> stepDown(@Selector String name, @org.springframework.lang.Nullable @Nullable String rest) {
+    WebEndpointResponse<Answer> stepDown(
+            @Selector String name, @org.springframework.lang.Nullable @Nullable String rest) {
         LeaderLease lease = find(lifecycles, name);
         if (lease == null) {
             return Answer.unknown(name);

@@ -1,9 +1,9 @@
 package io.leasehold.spring.endpoint;
 
-import java.util.Map;
 import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
 import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 
 /** A request doesn't reach its operation. The message may quote the body, so it goes only to the client, and is never logged. */
@@ -12,7 +12,6 @@ final class RefusedRequestException extends Exception {
 
     /** The name of the constant in {@link HttpStatus} depends on Spring's version. */
     private static final int CONTENT_TOO_LARGE = 413;
-
 
     private final HttpStatus status;
 

@@ -1,6 +1,5 @@
 package io.leasehold.spring.endpoint;
 
-import org.springframework.http.server.RequestPath;
 import io.leasehold.spring.endpoint.EndpointRoutes.Route;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -22,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
+import org.springframework.http.server.RequestPath;
 import org.springframework.web.util.ServletRequestPathUtils;
 
 /** Applies the {@link RequestRules}. It runs last, so security filters see the whole request, and refuse it first. */
@@ -62,7 +62,8 @@ final class ServletRequestFilter implements Filter {
         try {
             // Early releases of Spring 6.2 can't parse a path without caching it.
             return routes.find(
-                    request.getMethod(), ServletRequestPathUtils.parseAndCache(request).pathWithinApplication());
+                    request.getMethod(),
+                    ServletRequestPathUtils.parseAndCache(request).pathWithinApplication());
         } catch (IllegalArgumentException e) {
             // Spring MVC finds no handler for such a path either.
             return null;

@@ -48,8 +48,8 @@ final class Boot3HealthAutoConfiguration {
     @ConditionalOnMissingBean(name = LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
     @ConditionalOnBooleanProperty("management.health.leader.enabled")
     static FactoryBean<?> leaderHealthIndicator(BeanFactory beans) {
-        return Boot3Health.of(
-                () -> HealthOfLeases.<Supplier<HealthReport>>leaders(beans, lease -> () -> HealthOfLeases.leader(lease)));
+        return Boot3Health.of(() ->
+                HealthOfLeases.<Supplier<HealthReport>>leaders(beans, lease -> () -> HealthOfLeases.leader(lease)));
     }
 
     @Bean

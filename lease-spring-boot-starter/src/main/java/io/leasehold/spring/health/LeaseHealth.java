@@ -1,18 +1,18 @@
 package io.leasehold.spring.health;
 
-import java.util.function.Supplier;
-import io.leasehold.spring.health.HealthReport.Status;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.health.HealthReport.Status;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 
 /**
  * The health of a lease in this process. A standby is well: UP. Details tell the role, the epoch, the own holder id and
@@ -46,7 +46,9 @@ final class LeaseHealth implements Supplier<HealthReport> {
             case CLOSED -> report.status(Status.UNKNOWN).withDetail("reason", "not taking part in the election");
         }
         if (work.stage() == Stage.STOP_NOT_CONFIRMED) {
-            report.status(Status.DOWN).withDetail("reason", "stop not confirmed").withDetail("running", work.running());
+            report.status(Status.DOWN)
+                    .withDetail("reason", "stop not confirmed")
+                    .withDetail("running", work.running());
         }
         if (status.stateFailure() != null) {
             report.status(Status.DOWN).withDetail("reason", status.stateFailure());

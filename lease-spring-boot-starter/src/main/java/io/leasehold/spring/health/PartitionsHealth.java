@@ -1,10 +1,9 @@
 package io.leasehold.spring.health;
 
-import java.util.function.Supplier;
-import io.leasehold.spring.health.HealthReport.Status;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.health.HealthReport.Status;
 import io.leasehold.spring.internal.ProblemGroup;
 import io.leasehold.spring.internal.stream.Streams;
 import java.util.LinkedHashMap;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -17,7 +17,10 @@ import org.springframework.context.annotation.Lazy;
  */
 @AutoConfiguration(
         after = LeaseAutoConfiguration.class,
-        afterName = {"org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration", "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"})
+        afterName = {
+            "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration",
+            "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"
+        })
 @ConditionalOnClass(ObservationRegistry.class)
 @ConditionalOnBean(LeaderLease.class)
 @SuppressWarnings("deprecation")

@@ -1,13 +1,11 @@
 package io.leasehold.spring.rabbit;
 
-import java.lang.reflect.Method;
-import org.springframework.context.SmartLifecycle;
-import org.springframework.util.ReflectionUtils;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.ListenerBeans;
+import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
@@ -22,9 +20,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** The containers of {@code @RabbitListener} methods by their ids, and those that are beans by their names. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
@@ -63,7 +63,10 @@ final class LeaseRabbitAutoConfiguration {
                 registries.stream()
                         .flatMap(registry -> registry.getListenerContainerIds().stream()
                                 .map(id -> adapt(
-                                        id, Objects.requireNonNull(ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id)), failures))),
+                                        id,
+                                        Objects.requireNonNull(
+                                                ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id)),
+                                        failures))),
                 beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures)));
     }
 

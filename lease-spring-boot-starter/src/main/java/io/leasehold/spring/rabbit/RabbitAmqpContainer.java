@@ -1,6 +1,5 @@
 package io.leasehold.spring.rabbit;
 
-import org.springframework.context.SmartLifecycle;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.AsyncListeners;
@@ -13,6 +12,7 @@ import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.context.SmartLifecycle;
 
 /**
  * A container of RabbitMQ's client for AMQP 1.0, with the guard in front of its listener and its interceptors. When it is

@@ -1,11 +1,11 @@
 package io.leasehold.spring.redis;
 
-import io.leasehold.store.LeaseConfigurationException;
-import org.springframework.util.ClassUtils;
 import io.leasehold.spring.GuardedRedisMessageListenerContainer;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.OptionalContainer;
+import io.leasehold.store.LeaseConfigurationException;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
+import org.springframework.util.ClassUtils;
 
 /**
  * A container of Redis channels. It has no place for a guard: a message that waits for a thread when the container is stopped
@@ -29,7 +29,8 @@ final class RedisChannelContainer extends ListenerContainer implements OptionalC
             container.setAutoStartup(false);
         } else if (container.isAutoStartup()) {
             throw new LeaseConfigurationException(
-                    "'" + name() + "' is to follow the lease, but starts by itself. Spring Data Redis 3, which comes with Spring"
+                    "'" + name()
+                            + "' is to follow the lease, but starts by itself. Spring Data Redis 3, which comes with Spring"
                             + " Boot 3.5, has no setting to prevent that.",
                     "Create the bean as a subclass of RedisMessageListenerContainer whose isAutoStartup() returns false.");
         }

@@ -60,7 +60,8 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         }
         if (!configured) {
             ContainerOptions<O, B> before = container.getContainerOptions();
-            container.configure(options -> StopOptions.apply(name(), before, options, lease().settings().stepDownTimeout(), this::awaitMessages));
+            container.configure(options -> StopOptions.apply(
+                    name(), before, options, lease().settings().stepDownTimeout(), this::awaitMessages));
             configured = true;
         }
         AsyncMessageListener<T> listener = container.getMessageListener();

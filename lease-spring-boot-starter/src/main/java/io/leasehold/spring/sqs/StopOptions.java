@@ -1,6 +1,5 @@
 package io.leasehold.spring.sqs;
 
-import org.springframework.util.ClassUtils;
 import io.awspring.cloud.sqs.listener.ContainerOptions;
 import io.awspring.cloud.sqs.listener.ContainerOptionsBuilder;
 import io.awspring.cloud.sqs.listener.SqsContainerOptions;
@@ -8,6 +7,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
 
 /** Replaces the defaults that make a container's stop slow or repeat messages. Warns about such values of the application. */
 final class StopOptions {

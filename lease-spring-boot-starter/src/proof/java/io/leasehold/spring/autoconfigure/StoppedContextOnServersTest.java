@@ -103,9 +103,11 @@ class StoppedContextOnServersTest {
                     .withMasterUrl("http://127.0.0.1:" + proxy.port())
                     .build();
             return runner.withPropertyValues("lease.store=kubernetes")
-                    .withBean(KubernetesClient.class, () -> new KubernetesClientBuilder()
-                            .withConfig(config)
-                            .build());
+                    .withBean(
+                            KubernetesClient.class,
+                            () -> new KubernetesClientBuilder()
+                                    .withConfig(config)
+                                    .build());
         }
     }
 }

@@ -123,8 +123,8 @@ class BootVersionApplicationCheck {
                 .contains("lease_role{name=\"orders\"} " + (leads ? "1.0" : "0.0"))
                 .contains("lease_renew_unverified{name=\"orders\"} ");
         if (leads) {
-        assertThat(instance.get("prometheus").body()).contains("lease_acquire_seconds");
-}
+            assertThat(instance.get("prometheus").body()).contains("lease_acquire_seconds");
+        }
         assertThat(instance.read("health", "$.components.lease.status")).isEqualTo("UP");
         assertThat(instance.read("health", "$.components.lease.details.transactions"))
                 .asString()
@@ -138,7 +138,9 @@ class BootVersionApplicationCheck {
                 .contains("text/javascript;charset=UTF-8");
         // The page's script parses this format. Spring Boot 3 writes it with Jackson 2.
         assertThat(Instant.parse(instance.read("lease", "$.now").toString())).isNotNull();
-        assertThat(instance.read("lease", "$.leases[0].leader.holder")).asString().isNotEmpty();
+        assertThat(instance.read("lease", "$.leases[0].leader.holder"))
+                .asString()
+                .isNotEmpty();
     }
 
     private Instance start(Class<?> application, String... properties) {

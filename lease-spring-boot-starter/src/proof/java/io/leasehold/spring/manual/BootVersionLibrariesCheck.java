@@ -1,6 +1,5 @@
 package io.leasehold.spring.manual;
 
-import io.leasehold.spring.test.LeaseTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
 
@@ -11,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaMember;
 import com.tngtech.archunit.core.domain.properties.HasReturnType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
+import io.leasehold.spring.test.LeaseTest;
 import io.leasehold.spring.test.TestLease;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,8 +28,9 @@ class BootVersionLibrariesCheck {
     private static final boolean BOOT_3 = SpringBootVersion.getVersion().startsWith("3.");
 
     /** The classes that the starter doesn't load on Spring Boot 3, and a call that it doesn't make there. */
-    private static final String NOT_ON_BOOT_3 = ".*\\.(Boot4Health|LeaderHealthIndicator|Lea(se|der)HealthAutoConfiguration"
-            + "|RabbitAmqpContainer|FullDrain) needs .*|.*RedisChannelContainer needs .*setAutoStartup.*";
+    private static final String NOT_ON_BOOT_3 =
+            ".*\\.(Boot4Health|LeaderHealthIndicator|Lea(se|der)HealthAutoConfiguration"
+                    + "|RabbitAmqpContainer|FullDrain) needs .*|.*RedisChannelContainer needs .*setAutoStartup.*";
 
     private final ApplicationContextRunner standby = new ApplicationContextRunner()
             .withPropertyValues("lease.name=orders", "lease.ttl=1h", "lease.listeners=orders")
@@ -55,7 +56,8 @@ class BootVersionLibrariesCheck {
 
     private static Stream<String> missingFor(JavaClass type) {
         Stream<String> classes = type.getDirectDependenciesFromSelf().stream()
-                .map(dependency -> dependency.getTargetClass().getBaseComponentType().getName())
+                .map(dependency ->
+                        dependency.getTargetClass().getBaseComponentType().getName())
                 .filter(name -> !name.startsWith("io.leasehold.") && !ClassUtils.isPresent(name, null));
         Stream<String> members = type.getAccessesFromSelf().stream()
                 .filter(access -> !access.getTargetOwner().isArray() && !exists(access))
@@ -68,19 +70,26 @@ class BootVersionLibrariesCheck {
         Optional<? extends JavaMember> member = access.getTarget().resolveMember();
         return member.isPresent()
                 && (!(access.getTarget() instanceof HasReturnType wanted && member.get() instanceof HasReturnType found)
-                        || found.getRawReturnType().isAssignableTo(wanted.getRawReturnType().getName()));
+                        || found.getRawReturnType()
+                                .isAssignableTo(wanted.getRawReturnType().getName()));
     }
 
     @Test
     void aRedisContainerIsHeldBackOrRefusedByName() {
-        standby.withBean("orders", RedisMessageListenerContainer.class, () -> connect(new RedisMessageListenerContainer()))
+        standby.withBean(
+                        "orders",
+                        RedisMessageListenerContainer.class,
+                        () -> connect(new RedisMessageListenerContainer()))
                 .run(context -> {
                     if (BOOT_3) {
                         assertThat(context)
                                 .getFailure()
-                                .hasMessageContainingAll("'orders'", "Spring Boot 3.5", "isAutoStartup() returns false");
+                                .hasMessageContainingAll(
+                                        "'orders'", "Spring Boot 3.5", "isAutoStartup() returns false");
                     } else {
-                        assertThat(context.getBean(RedisMessageListenerContainer.class).isRunning()).isFalse();
+                        assertThat(context.getBean(RedisMessageListenerContainer.class)
+                                        .isRunning())
+                                .isFalse();
                     }
                 });
     }

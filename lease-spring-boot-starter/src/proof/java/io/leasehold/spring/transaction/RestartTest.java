@@ -23,7 +23,8 @@ class RestartTest {
     @Test
     void itHoldsAllLeasesAndPartitionsForItsStartupWork(@TempDir Path directory) throws Exception {
         String url = PostgresServer.url() + "?user=postgres";
-        try (StoringProcesses run = new StoringProcesses("restart", RestartingProgram.class, List.of(), url, directory)) {
+        try (StoringProcesses run =
+                new StoringProcesses("restart", RestartingProgram.class, List.of(), url, directory)) {
             run.useTtl(Duration.ofHours(1));
             for (int number = 0; number <= RESTARTS; number++) {
                 run.start(

@@ -168,7 +168,8 @@ final class StoringProcesses implements AutoCloseable {
     /** Waits for a line in the log of a process that runs. */
     void awaitLog(int number, String text) {
         await().atMost(PATIENCE)
-                .until(() -> log(number).contains(text) || !processes.get(number).isAlive());
+                .until(() ->
+                        log(number).contains(text) || !processes.get(number).isAlive());
         assertThat(log(number)).contains(text);
     }
 

@@ -1,10 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
-import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
-import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroupsPostProcessor;
-import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
-import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
@@ -34,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.aot.generate.GenerationContext;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
@@ -43,6 +39,10 @@ import org.springframework.beans.factory.aot.BeanRegistrationCode;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.beans.factory.support.RegisteredBean;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroupsPostProcessor;
+import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.integration.channel.NullChannel;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
@@ -132,7 +132,9 @@ class RuntimeHintsTest {
 
                     assertThat(HINTS)
                             .matches(proxies().forInterfaces(groups.getClass().getInterfaces()))
-                            .matches(proxies().forInterfaces(groups.getPrimary().getClass().getInterfaces()))
+                            .matches(proxies()
+                                    .forInterfaces(
+                                            groups.getPrimary().getClass().getInterfaces()))
                             .matches(reflection().onMethodInvocation(HealthEndpointGroup.class, "isMember"));
                 });
     }

@@ -46,8 +46,8 @@ class CodeBlocksTest {
     @Test
     void everyBlockHasAKnownLanguage() {
         assertThat(Manual.pages().stream().flatMap(Page::blocks))
-                .allSatisfy(block ->
-                        assertThat(block.language()).isIn("java", "yaml", "sql", "json", "xml", "groovy", "shell", "text"));
+                .allSatisfy(block -> assertThat(block.language())
+                        .isIn("java", "yaml", "sql", "json", "xml", "groovy", "shell", "text"));
     }
 
     static Stream<Block> javaBlocks() {

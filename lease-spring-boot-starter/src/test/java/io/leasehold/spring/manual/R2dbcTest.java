@@ -66,22 +66,26 @@ class R2dbcTest {
 
     @Test
     void withTheRecipeTheLeaseWorksAndTransactionsStayReactive(CapturedOutput output) {
-        reactive.withUserConfiguration(LeaseDatabase.class, Orders.class, Job.class).run(context -> {
-            assertThat(context.getBean(TransactionManager.class)).isInstanceOf(ReactiveTransactionManager.class);
-            JdbcClient jdbc = JdbcClient.create(direct);
-            jdbc.sql(Manual.readme().code("sql", "orders")).update();
-            Job job = context.getBean(Job.class);
+        reactive.withUserConfiguration(LeaseDatabase.class, Orders.class, Job.class)
+                .run(context -> {
+                    assertThat(context.getBean(TransactionManager.class))
+                            .isInstanceOf(ReactiveTransactionManager.class);
+                    JdbcClient jdbc = JdbcClient.create(direct);
+                    jdbc.sql(Manual.readme().code("sql", "orders")).update();
+                    Job job = context.getBean(Job.class);
 
-            await().untilAsserted(() -> {
-                job.store(1L, 2L);
-                assertThat(checkpoint(context)).isEqualTo("2");
-            });
-            assertThatThrownBy(() -> job.store(3L, 3L)).isInstanceOf(DuplicateKeyException.class);
+                    await().untilAsserted(() -> {
+                        job.store(1L, 2L);
+                        assertThat(checkpoint(context)).isEqualTo("2");
+                    });
+                    assertThatThrownBy(() -> job.store(3L, 3L)).isInstanceOf(DuplicateKeyException.class);
 
-            assertThat(jdbc.sql("select number from orders").query(Long.class).list())
-                    .containsExactly(1L, 2L);
-            assertThat(checkpoint(context)).isEqualTo("2");
-        });
+                    assertThat(jdbc.sql("select number from orders")
+                                    .query(Long.class)
+                                    .list())
+                            .containsExactly(1L, 2L);
+                    assertThat(checkpoint(context)).isEqualTo("2");
+                });
 
         assertThat(output)
                 .contains("Transactions of the leader: not fenced: a reactive transaction")
@@ -93,8 +97,8 @@ class R2dbcTest {
     void anOrdinaryDataSourceBeanBreaksTransactional() {
         reactive.withBean(DataSource.class, () -> direct)
                 .withUserConfiguration(Orders.class)
-                .run(context -> assertThatThrownBy(
-                                () -> context.getBean(Orders.class).insert(List.of()).block())
+                .run(context -> assertThatThrownBy(() ->
+                                context.getBean(Orders.class).insert(List.of()).block())
                         .isInstanceOf(NoUniqueBeanDefinitionException.class));
     }
 

@@ -134,8 +134,9 @@ class StoreAdviceTest {
 
         assertThat(failure(redis.withUserConfiguration(UndeclaredLettuce.class)))
                 .hasMessageContainingAll("[cache] have another type", "return type of its @Bean method");
-        assertThat(failure(redis.withBean("jedis", RedisConnectionFactory.class, () -> mock(RedisConnectionFactory.class))
-                        .withClassLoader(new FilteredClassLoader(RedisClient.class))))
+        assertThat(failure(
+                        redis.withBean("jedis", RedisConnectionFactory.class, () -> mock(RedisConnectionFactory.class))
+                                .withClassLoader(new FilteredClassLoader(RedisClient.class))))
                 .hasMessageContainingAll("[jedis] have another type", "Add io.lettuce:lettuce-core")
                 .hasMessageNotContaining("spring-boot-starter-data-redis");
     }
@@ -143,7 +144,8 @@ class StoreAdviceTest {
     @Test
     void aLettuceFactoryForTheLeaseAloneIsFound() {
         // The mock has no client, which only a store that has found it can notice.
-        assertThat(failure(plain.withPropertyValues("lease.store=redis").withUserConfiguration(LettuceForTheLease.class)))
+        assertThat(failure(
+                        plain.withPropertyValues("lease.store=redis").withUserConfiguration(LettuceForTheLease.class)))
                 .hasMessageContaining("the LettuceConnectionFactory has not been started");
     }
 
@@ -202,7 +204,8 @@ class StoreAdviceTest {
 
     private static LeaseConfigurationException failure(ApplicationContextRunner runner) {
         List<Throwable> causes = new ArrayList<>();
-        runner.run(context -> causes.add(assertThat(context).getFailure().rootCause().actual()));
+        runner.run(context ->
+                causes.add(assertThat(context).getFailure().rootCause().actual()));
         return (LeaseConfigurationException) causes.get(0);
     }
 

@@ -70,8 +70,9 @@ final class StartupChecks {
 
     private void scheduleRetry(List<Check> pending) {
         if (!pending.isEmpty()) {
-            retries.execute(() -> scheduleRetry(
-                    pending.stream().filter(check -> !closed && (paused || !retry(check))).toList()));
+            retries.execute(() -> scheduleRetry(pending.stream()
+                    .filter(check -> !closed && (paused || !retry(check)))
+                    .toList()));
         }
     }
 

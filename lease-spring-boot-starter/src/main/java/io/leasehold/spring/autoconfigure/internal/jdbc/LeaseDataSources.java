@@ -29,8 +29,8 @@ public final class LeaseDataSources {
         DataSource only = beans.getBeanProvider(DataSource.class).getIfUnique();
         if (only == null) {
             throw new LeaseConfigurationException(
-                    "A lease is kept in a database, and there are several DataSources without a single primary one: " + names
-                            + ".",
+                    "A lease is kept in a database, and there are several DataSources without a single primary one: "
+                            + names + ".",
                     "Set lease.jdbc.data-source to the name of one of them.");
         }
         return only;

@@ -1,15 +1,15 @@
 package io.leasehold.spring.autoconfigure.internal.mongodb;
 
-import java.util.List;
 import com.mongodb.ConnectionString;
-import org.springframework.util.ReflectionUtils;
 import io.leasehold.store.LeaseConfigurationException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Finds the application's database. Spring Data is optional, so only a nested class refers to it. */
 final class ApplicationDatabase {
@@ -46,7 +46,8 @@ final class ApplicationDatabase {
     private static @Nullable Object bootProperty(BeanFactory beans, String type, String getter) {
         for (String bootPackage : BOOT_PACKAGES) {
             if (isPresent(bootPackage + type)) {
-                Class<?> found = ClassUtils.resolveClassName(bootPackage + type, ApplicationDatabase.class.getClassLoader());
+                Class<?> found =
+                        ClassUtils.resolveClassName(bootPackage + type, ApplicationDatabase.class.getClassLoader());
                 Object bean = beans.getBeanProvider(found).getIfUnique();
                 return bean == null ? null : ReflectionUtils.invokeMethod(ClassUtils.getMethod(found, getter), bean);
             }
