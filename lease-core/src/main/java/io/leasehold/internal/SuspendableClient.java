@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Owns a server's client. While suspended, it has a client only as long as a call or a watch uses one. So a suspension leaves no
- * connection open, and makes no call fail. Thread-safe.
+ * connection open. Calls still work, but each may have to wait for a new client. Thread-safe.
  *
  * @param <C> the type of the client
  */
@@ -16,6 +16,7 @@ public final class SuspendableClient<C> {
     private volatile @Nullable C client;
     private int uses;
     private boolean suspended;
+    private boolean closed;
 
     /** Creates the first client at once, so that wrong settings fail here. */
     public SuspendableClient(Supplier<C> factory, Consumer<C> shutdown) {
@@ -35,7 +36,7 @@ public final class SuspendableClient<C> {
     public C get() {
         C current = client;
         if (current == null) {
-            throw new IllegalStateException("The store is suspended");
+            throw new IllegalStateException("The store is suspended or closed");
         }
         return current;
     }
@@ -54,13 +55,14 @@ public final class SuspendableClient<C> {
 
     /** Shuts the client down even if it is in use. */
     public synchronized void close() {
+        closed = true;
         if (client != null) {
             shutdown.accept(client);
         }
     }
 
     private void createIfMissing() {
-        if (client == null) {
+        if (client == null && !closed) {
             client = factory.get();
         }
     }

@@ -31,15 +31,13 @@ record Overview(
     static Overview of(
             View view, Instances instances, Set<Integer> abandoned, int share, @Nullable String stateFailure) {
         Map<String, List<Integer>> partitions = instances.partitions();
-        long owned = partitions.values().stream()
-                .flatMap(List::stream)
-                .filter(partition ->
-                        !abandoned.contains(view.assignment(partition).member()))
-                .count();
+        partitions.replaceAll((instance, numbers) -> numbers.stream()
+                .filter(partition -> !abandoned.contains(view.assignment(partition).member()))
+                .toList());
         return new Overview(
                 view,
                 share,
-                view.count() - (int) owned,
+                view.count() - partitions.values().stream().mapToInt(List::size).sum(),
                 partitions,
                 instances.all().stream()
                         .collect(Collectors.toMap(

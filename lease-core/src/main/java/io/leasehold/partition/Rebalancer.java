@@ -135,13 +135,14 @@ final class Rebalancer implements MemberLease.Listener {
         transferStopped(poll);
         runner.slowEnds().forEach(term -> withdrawOffer(poll, term));
         verifier.verifyIfDue(runner.all());
+        Set<Integer> abandoned = abandoned(poll);
         // 6. Contend for the member leases.
         if (poll.errors.isEmpty()) {
             leases.reconcile(poll.view(), poll.own());
         } else {
             leases.standBy(poll.view(), reading.failures().keySet(), !countsAgree);
         }
-        summarize(poll, instances);
+        summarize(poll, instances, abandoned);
     }
 
     /** Only a store that has lost writes, or an edit by hand, shows such an assignment. */
@@ -273,10 +274,10 @@ final class Rebalancer implements MemberLease.Listener {
         }
     }
 
-    private void summarize(Poll poll, Instances instances) {
+    private void summarize(Poll poll, Instances instances, Set<Integer> abandoned) {
         Shares shares = new Shares(instances.loads(instance -> true, planner.owners(poll.view())), setup.count());
         overview = Overview.of(
-                poll.view(), instances, abandoned(poll), shares.target(poll.member.id()), refusedState(poll.view()));
+                poll.view(), instances, abandoned, shares.target(poll.member.id()), refusedState(poll.view()));
         if (!poll.errors.isEmpty()
                 || poll.main == null
                 || poll.own().size() > 1
@@ -289,7 +290,10 @@ final class Rebalancer implements MemberLease.Listener {
         }
     }
 
-    /** After a restart, this instance can get a spare lease before that of its crashed predecessor. */
+    /**
+     * After a restart, this instance can get a spare lease before that of its crashed predecessor. Call it before new elections begin,
+     * because an election knows no holder before its first read.
+     */
     private Set<Integer> abandoned(Poll poll) {
         return leases.used().stream()
                 .filter(lease -> poll.main != null && !poll.own().contains(lease.number()) && lease.mayTakeOver())

@@ -1,5 +1,6 @@
 package io.leasehold.internal;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -24,6 +25,15 @@ class SuspendableClientTest {
 
         second.close();
         assertThat(closed).containsExactly(1);
+    }
+
+    @Test
+    void noClientIsCreatedAfterTheClose() {
+        clients.suspend();
+        clients.close();
+        clients.resume();
+
+        assertThatThrownBy(clients::get).hasMessageContaining("closed");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import org.springframework.scheduling.annotation.Async;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 import static org.mockito.Mockito.mock;
@@ -60,6 +61,13 @@ class LateResultsTest {
                         .rootCause()
                         .isInstanceOf(LeaseConfigurationException.class)
                         .hasMessageContainingAll(type.getName() + ".work, which " + kind, remedy));
+    }
+
+    @Test
+    void theFutureOfAnAsyncMethodIsNoLateResult() {
+        runner.withBean(AsyncMethod.class).run(context -> assertThat(context)
+                .getFailure()
+                .hasMessageContaining("a skipped call has nothing to return"));
     }
 
     @Test
@@ -134,6 +142,14 @@ class LateResultsTest {
         @LeaderOnly
         CompletionStage<String> work() {
             return new CompletableFuture<>();
+        }
+    }
+
+    static class AsyncMethod {
+        @LeaderOnly
+        @Async
+        CompletableFuture<String> work() {
+            return CompletableFuture.completedFuture("done");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.sample;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -42,6 +43,10 @@ class PublishedFilesIT {
                 .required("variants");
     }
 
+    private static Stream<JsonNode> dependencies(JsonNode variant) {
+        return variant.required("dependencies").valueStream();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "lease-core, '', io.leasehold",
@@ -66,8 +71,12 @@ class PublishedFilesIT {
 
         assertThat(inPom(module, "/project/comment()")).contains("do_not_remove: published-with-gradle-metadata");
         assertThat(variants(module)).hasSize(2).allSatisfy(variant -> {
-            assertThat(variant.findValuesAsString("group")).isEqualTo(groups);
-            assertThat(variant.findValuesAsString("module")).isEqualTo(artifacts);
+            // Gradle gets Jackson's annotations directly, because through databind they would be a minimum.
+            List<JsonNode> direct = dependencies(variant)
+                    .filter(dependency -> !dependency.required("module").asString().equals("jackson-annotations"))
+                    .toList();
+            assertThat(direct).map(each -> each.required("group").asString()).isEqualTo(groups);
+            assertThat(direct).map(each -> each.required("module").asString()).isEqualTo(artifacts);
         });
     }
 
@@ -79,7 +88,7 @@ class PublishedFilesIT {
                 "A profile has chosen another Spring Boot");
         List<String> jars = List.of(System.getProperty("java.class.path").split(File.pathSeparator, -1));
 
-        assertThat(variants(module).findParents("module"))
+        assertThat(variants(module).valueStream().flatMap(PublishedFilesIT::dependencies))
                 .filteredOn(
                         dependency -> !dependency.required("group").asString().equals("io.leasehold"))
                 .isNotEmpty()

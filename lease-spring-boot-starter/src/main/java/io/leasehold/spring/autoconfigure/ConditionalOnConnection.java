@@ -16,7 +16,8 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
  * Matches if there is a bean of a type. Unlike {@code @ConditionalOnBean}, it also counts a bean that isn't a default candidate.
- * That is how an application defines a connection for the lease alone.
+ * That is how an application defines a connection for the lease alone. If it also has a default one, a property has to
+ * name the lease's.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -74,7 +73,7 @@ final class LeasePropertySources {
 
     /** Makes {@link LeaseProperties#leases()} bind from these sources. */
     static BindHandler bindHandler(BindHandler parent, Environment environment) {
-        return new AbstractBindHandler(parent) {
+        return new EmptyLeases(parent) {
             @Override
             public @Nullable Object onSuccess(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
@@ -89,7 +88,7 @@ final class LeasePropertySources {
     }
 
     Map<String, LeaseProperties.Named> leases() {
-        return binder.bind(PropertyKeys.LEASES, NAMED_LEASES).orElse(Map.of());
+        return binder.bind(PropertyKeys.LEASES, NAMED_LEASES, new EmptyLeases(BindHandler.DEFAULT)).orElse(Map.of());
     }
 
     List<ConfigurationPropertySource> all() {

@@ -103,7 +103,7 @@ final class StoreAdvice {
                         : new Lack(
                                 "MongoDB's synchronous driver and a " + MONGO_CLIENT
                                         + " bean. A reactive client can't be used",
-                                "Add spring-boot-starter-mongodb, or on Spring Boot 3 spring-boot-starter-data-mongodb."
+                                "Add spring-boot-starter-mongodb (on Spring Boot 3.5, spring-boot-starter-data-mongodb)."
                                         + " A reactive starter can stay.");
             case KUBERNETES -> library("io.fabric8.kubernetes.client.KubernetesClient", "io.fabric8:kubernetes-client");
             case S3 -> library("software.amazon.awssdk.services.s3.S3Client", "software.amazon.awssdk:s3");

@@ -42,11 +42,20 @@ final class Boot3Health {
         Method withDetails = ClassUtils.getMethod(status.getReturnType(), "withDetails", Map.class);
         Method build = ClassUtils.getMethod(status.getReturnType(), "build");
         return Proxies.implement(type("HealthIndicator"), (health, none) -> {
-            HealthReport report = check.get();
+            HealthReport report = run(check);
             Object builder = ReflectionUtils.invokeMethod(status, null, report.code());
             ReflectionUtils.invokeMethod(withDetails, builder, report.details());
             return ReflectionUtils.invokeMethod(build, builder);
         });
+    }
+
+    /** As in Spring Boot's own indicators, an exception fails only this component. */
+    private static HealthReport run(Supplier<HealthReport> check) {
+        try {
+            return check.get();
+        } catch (RuntimeException e) {
+            return new HealthReport().status(HealthReport.Status.DOWN).withDetail("error", e.toString());
+        }
     }
 
     private static Class<?> type(String name) {

@@ -72,11 +72,12 @@ final class LeaderHealthGroups {
     }
 
     private Object withoutContributor(Object group) {
-        return Proxies.implement(
-                groupType,
-                (method, arguments) -> method.getName().equals("isMember") && isContributor((String) arguments[0])
-                        ? Boolean.FALSE
-                        : ReflectionUtils.invokeMethod(method, group, arguments));
+        return Proxies.implement(groupType, (method, arguments) -> {
+            if (method.getName().equals("isMember") && isContributor((String) arguments[0])) {
+                return false;
+            }
+            return ReflectionUtils.invokeMethod(method, group, arguments);
+        });
     }
 
     /** Has the settings of the given group, except for its additional path. */

@@ -82,7 +82,7 @@ class BootVersionApplicationCheck {
         try (Instance instance = start(
                 Idle.class,
                 "lease.leases.orders.ttl=1h",
-                "lease.leases.invoices.ttl=1h",
+                "lease.leases.invoices=",
                 "lease.leases.outbox.partitions=4")) {
             await().atMost(LIMIT).untilAsserted(() -> {
                 assertThat(instance.read("health", "$.components.lease.components.*.details.name"))

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import java.util.concurrent.Future;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.UnsuitableListenerException;
@@ -169,7 +170,8 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
 
     private void requireNoLateResult() {
         String remedy = LateResults.remedy(method);
-        if (remedy != null) {
+        // The lease is checked inside @Async, so it covers such a method's work.
+        if (remedy != null && !(isAsync() && Future.class.isAssignableFrom(method.getReturnType()))) {
             String kind = LateResults.isSuspending(method)
                     ? "is a suspend function"
                     : "returns " + method.getReturnType().getSimpleName();
