@@ -32,7 +32,8 @@ record Overview(
             View view, Instances instances, Set<Integer> abandoned, int share, @Nullable String stateFailure) {
         Map<String, List<Integer>> partitions = instances.partitions();
         partitions.replaceAll((instance, numbers) -> numbers.stream()
-                .filter(partition -> !abandoned.contains(view.assignment(partition).member()))
+                .filter(partition ->
+                        !abandoned.contains(view.assignment(partition).member()))
                 .toList());
         return new Overview(
                 view,

@@ -1,6 +1,5 @@
 package io.leasehold.spring;
 
-import org.springframework.scheduling.annotation.Async;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 import static org.mockito.Mockito.mock;
@@ -25,6 +24,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.publisher.Flux;
@@ -65,9 +65,9 @@ class LateResultsTest {
 
     @Test
     void theFutureOfAnAsyncMethodIsNoLateResult() {
-        runner.withBean(AsyncMethod.class).run(context -> assertThat(context)
-                .getFailure()
-                .hasMessageContaining("a skipped call has nothing to return"));
+        runner.withBean(AsyncMethod.class)
+                .run(context ->
+                        assertThat(context).getFailure().hasMessageContaining("a skipped call has nothing to return"));
     }
 
     @Test

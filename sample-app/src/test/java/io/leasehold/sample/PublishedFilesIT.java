@@ -1,6 +1,5 @@
 package io.leasehold.sample;
 
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -11,6 +10,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathConstants;
 import javax.xml.xpath.XPathFactory;
@@ -73,7 +73,8 @@ class PublishedFilesIT {
         assertThat(variants(module)).hasSize(2).allSatisfy(variant -> {
             // Gradle gets Jackson's annotations directly, because through databind they would be a minimum.
             List<JsonNode> direct = dependencies(variant)
-                    .filter(dependency -> !dependency.required("module").asString().equals("jackson-annotations"))
+                    .filter(dependency ->
+                            !dependency.required("module").asString().equals("jackson-annotations"))
                     .toList();
             assertThat(direct).map(each -> each.required("group").asString()).isEqualTo(groups);
             assertThat(direct).map(each -> each.required("module").asString()).isEqualTo(artifacts);

@@ -88,7 +88,8 @@ final class LeasePropertySources {
     }
 
     Map<String, LeaseProperties.Named> leases() {
-        return binder.bind(PropertyKeys.LEASES, NAMED_LEASES, new EmptyLeases(BindHandler.DEFAULT)).orElse(Map.of());
+        return binder.bind(PropertyKeys.LEASES, NAMED_LEASES, new EmptyLeases(BindHandler.DEFAULT))
+                .orElse(Map.of());
     }
 
     List<ConfigurationPropertySource> all() {

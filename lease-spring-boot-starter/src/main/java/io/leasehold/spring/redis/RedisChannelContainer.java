@@ -32,7 +32,8 @@ final class RedisChannelContainer extends ListenerContainer implements OptionalC
                     "'" + name()
                             + "' is to follow the lease, but starts by itself. Spring Data Redis 3, which comes with Spring"
                             + " Boot 3.5, has no setting to prevent that.",
-                    "Create the bean as a subclass of " + container.getClass().getName() + " whose isAutoStartup() returns false.");
+                    "Create the bean as a subclass of " + container.getClass().getName()
+                            + " whose isAutoStartup() returns false.");
         }
         if (container instanceof GuardedRedisMessageListenerContainer guarded) {
             guarded.guardWith(this);

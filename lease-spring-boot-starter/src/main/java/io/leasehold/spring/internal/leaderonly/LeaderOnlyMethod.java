@@ -1,6 +1,5 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import java.util.concurrent.Future;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.UnsuitableListenerException;
@@ -9,6 +8,7 @@ import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
