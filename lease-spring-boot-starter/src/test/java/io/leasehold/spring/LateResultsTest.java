@@ -66,8 +66,10 @@ class LateResultsTest {
     @Test
     void theFutureOfAnAsyncMethodIsNoLateResult() {
         runner.withBean(AsyncMethod.class)
-                .run(context ->
-                        assertThat(context).getFailure().hasMessageContaining("a skipped call has nothing to return"));
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .hasMessageContaining("a skipped call has nothing to return"));
     }
 
     @Test

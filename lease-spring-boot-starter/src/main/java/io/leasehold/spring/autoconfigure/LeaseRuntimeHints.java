@@ -19,14 +19,25 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
     /** Looked up by name. Without its hint, a library would count as absent, and a transaction might go unfenced. */
     private static final List<String> OPTIONAL_TYPES = List.of(
             "com.mongodb.client.ClientSession",
+            "com.mongodb.client.MongoClient",
             "com.zaxxer.hikari.HikariDataSource",
+            "io.fabric8.kubernetes.client.KubernetesClient",
+            "io.lettuce.core.RedisClient",
+            "io.r2dbc.spi.ConnectionFactory",
+            "javax.sql.DataSource",
             "org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer",
+            "org.springframework.boot.jdbc.DataSourceBuilder",
             "org.springframework.boot.jdbc.DataSourceUnwrapper",
             "org.springframework.boot.sql.init.DatabaseInitializationMode",
+            "org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization",
             "org.springframework.data.mongodb.MongoDatabaseFactory",
             "org.springframework.data.mongodb.MongoTransactionManager",
+            "org.springframework.data.redis.connection.RedisConnectionFactory",
+            "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
+            "org.springframework.jdbc.core.JdbcTemplate",
             "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
-            "org.springframework.transaction.support.TransactionSynchronizationManager");
+            "org.springframework.transaction.support.TransactionSynchronizationManager",
+            "software.amazon.awssdk.services.s3.S3Client");
 
     /** What the fencing of transactions calls by name, by the type that declares it. */
     private static final Map<String, String> GETTERS = Map.of(
