@@ -47,11 +47,12 @@ class PublishedFilesIT {
         return variant.required("dependencies").valueStream();
     }
 
+    /** Java derived the same names from the files of the earlier releases, so an application's module descriptor stays valid. */
     @ParameterizedTest
     @CsvSource({
-        "lease-core, '', io.leasehold",
-        "lease-core, -contracts, io.leasehold.contracts",
-        "lease-spring-boot-starter, '', io.leasehold.spring"
+        "lease-core, '', lease.core",
+        "lease-core, -contracts, lease.core.contracts",
+        "lease-spring-boot-starter, '', lease.spring.boot.starter"
     })
     void aJarHasItsModuleNameAndTheLicence(String module, String classifier, String name) throws Exception {
         String version = inPom(".", "/project/version").get(0);

@@ -6,7 +6,6 @@ import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.convert.ConverterNotFoundException;
 
@@ -20,11 +19,12 @@ class EmptyLeases extends AbstractBindHandler {
     @Override
     public @Nullable Object onFailure(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) throws Exception {
-        ConfigurationProperty property = context.getConfigurationProperty();
         if (error instanceof ConverterNotFoundException
                 && target.getType().resolve() == LeaseProperties.Named.class
-                && property != null
-                && property.getValue().toString().isEmpty()) {
+                && new Binder(context.getSources())
+                        .bind(name, Bindable.of(String.class))
+                        .orElse("")
+                        .isEmpty()) {
             return new Binder().bindOrCreate(name, target, null);
         }
         return super.onFailure(name, target, context, error);
