@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -79,7 +80,7 @@ final class Starts {
         }
     }
 
-    /** A claim that was never renewed has rules of its own. */
+    /** The leader creates its marker in the background, just after its first renewal. */
     private void awaitRenewal(Variant variant) throws InterruptedException {
         long begunNs = System.nanoTime();
         long first = sequence(variant);
@@ -89,6 +90,7 @@ final class Starts {
             }
             Thread.sleep(100);
         }
+        Thread.sleep(1000);
     }
 
     private long sequence(Variant variant) {
@@ -102,23 +104,36 @@ final class Starts {
         System.out.println("| Application | First run after | Share of ShedLock | CPU time | Loaded classes |");
         System.out.println("| --- | --- | --- | --- | --- |");
         List<FirstRun> baseline = runs.get(Variant.SHEDLOCK);
-        runs.forEach((variant, all) -> {
-            double seconds = median(all, FirstRun::seconds);
-            var range = all.stream().mapToDouble(FirstRun::seconds).summaryStatistics();
-            System.out.printf(
-                    Locale.ROOT,
-                    "| %s | %.2f s (%.2f – %.2f) | %s | %.1f s | %,.0f |%n",
-                    variant.title,
-                    seconds,
-                    range.getMin(),
-                    range.getMax(),
-                    baseline == null ? "" : Math.round(100 * seconds / median(baseline, FirstRun::seconds)) + " %",
-                    median(all, FirstRun::cpuSeconds),
-                    median(all, FirstRun::classes));
-        });
+        runs.forEach((variant, all) -> System.out.printf(
+                Locale.ROOT,
+                "| %s | %s | %s | %.1f s | %,.0f |%n",
+                variant.title,
+                withRange("%.2f s (%.2f – %.2f)", sorted(all, FirstRun::seconds)),
+                baseline == null || variant == Variant.SHEDLOCK
+                        ? ""
+                        : withRange("%.0f %% (%.0f – %.0f)", sortedPercentages(all, baseline)),
+                median(sorted(all, FirstRun::cpuSeconds)),
+                median(sorted(all, FirstRun::classes))));
     }
 
-    private static double median(List<FirstRun> all, ToDoubleFunction<FirstRun> figure) {
-        return all.stream().mapToDouble(figure).sorted().toArray()[all.size() / 2];
+    /** Compares within each round, because a machine's speed drifts. */
+    private static double[] sortedPercentages(List<FirstRun> all, List<FirstRun> baseline) {
+        return IntStream.range(0, all.size())
+                .mapToDouble(round ->
+                        100 * all.get(round).seconds() / baseline.get(round).seconds())
+                .sorted()
+                .toArray();
+    }
+
+    private static double[] sorted(List<FirstRun> all, ToDoubleFunction<FirstRun> figure) {
+        return all.stream().mapToDouble(figure).sorted().toArray();
+    }
+
+    private static String withRange(String format, double[] sorted) {
+        return String.format(Locale.ROOT, format, median(sorted), sorted[0], sorted[sorted.length - 1]);
+    }
+
+    private static double median(double[] sorted) {
+        return sorted[sorted.length / 2];
     }
 }
