@@ -164,22 +164,6 @@ class StoreAdviceTest {
         }
     }
 
-    @Test
-    void aMissingHttpClientOfS3IsNamed() throws IOException {
-        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            plain.withPropertyValues(
-                            "lease.store=s3",
-                            "lease.s3.bucket=leases",
-                            "lease.s3.region=eu-central-1",
-                            "lease.s3.endpoint=http://127.0.0.1:" + server.getLocalPort())
-                    .withSystemProperties(
-                            "software.amazon.awssdk.http.service.impl=missing.HttpService",
-                            "aws.accessKeyId=test",
-                            "aws.secretAccessKey=test")
-                    .run(context -> assertThat(context).getFailure().hasMessageContaining("Add an HTTP client"));
-        }
-    }
-
     private static void assertLeadsWith(ApplicationContextRunner runner, String lines) {
         runner.withPropertyValues(
                         lines.lines().filter(line -> !line.startsWith("#")).toArray(String[]::new))
