@@ -49,7 +49,8 @@ final class S3Requests {
     private final String prefix;
     private final Duration timeout;
     private final TimeLimit limit;
-    private final AwsRequestOverrideConfiguration overrides;
+    private final AwsRequestOverrideConfiguration readOverrides;
+    private final AwsRequestOverrideConfiguration writeOverrides;
 
     S3Requests(S3Client client, S3Stores.Options options, TimeLimit limit) {
         this.client = client;
@@ -57,9 +58,16 @@ final class S3Requests {
         this.prefix = options.prefix();
         this.timeout = options.timeout();
         this.limit = limit;
-        this.overrides = AwsRequestOverrideConfiguration.builder()
-                .apiCallTimeout(timeout)
-                .apiCallAttemptTimeout(timeout)
+        // Only reads let a slow look-up of credentials finish. A write would be sent after its caller has given up.
+        this.readOverrides = overrides(timeout.plus(TimeLimit.GRACE), timeout);
+        this.writeOverrides = overrides(timeout, timeout);
+    }
+
+    /** The call's timeout interrupts a look-up of credentials. The attempt's begins after the look-up, and closes the connection. */
+    private static AwsRequestOverrideConfiguration overrides(Duration callTimeout, Duration attemptTimeout) {
+        return AwsRequestOverrideConfiguration.builder()
+                .apiCallTimeout(callTimeout)
+                .apiCallAttemptTimeout(attemptTimeout)
                 // A retry after a lost reply would conflict with its own first attempt.
                 .addPlugin(settings -> settings.overrideConfiguration(settings.overrideConfiguration().toBuilder()
                         .retryStrategy(AwsRetryStrategy.doNotRetry())
@@ -77,7 +85,7 @@ final class S3Requests {
         GetObjectRequest request = GetObjectRequest.builder()
                 .bucket(bucket)
                 .key(prefix + key)
-                .overrideConfiguration(overrides)
+                .overrideConfiguration(readOverrides)
                 .build();
         Download download;
         try {
@@ -121,7 +129,7 @@ final class S3Requests {
                 .key(prefix + key)
                 .ifMatch(etag)
                 .ifNoneMatch(etag == null ? "*" : null)
-                .overrideConfiguration(overrides)
+                .overrideConfiguration(writeOverrides)
                 .build();
         try {
             return requireEtag(retryWhileBusy(() -> client.putObject(request, RequestBody.fromBytes(bytes)))
@@ -205,7 +213,7 @@ final class S3Requests {
                 .bucket(bucket)
                 .prefix(prefix + start)
                 .continuationToken(token)
-                .overrideConfiguration(overrides)
+                .overrideConfiguration(readOverrides)
                 .build();
         try {
             return limit.run(() -> client.listObjectsV2(request));

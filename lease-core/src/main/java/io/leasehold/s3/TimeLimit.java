@@ -17,11 +17,12 @@ import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * Ends the wait for a request in time. The SDK's timeout closes the connection, but doesn't end a look-up of credentials or of a
+ * Ends the wait for a request in time. The SDK's timeout closes the connection, but may not end a look-up of credentials or of a
  * host name. Such a look-up may always fail too late for its own caller, so later timeouts name its error. Thread-safe.
  */
 final class TimeLimit {
-    private static final long GRACE_S = 30;
+    /** How long a look-up may continue after the timeout. */
+    static final Duration GRACE = Duration.ofSeconds(30);
 
     /** A request had no answer in time. */
     static final class Exceeded extends IOException {
@@ -64,7 +65,7 @@ final class TimeLimit {
 
     /** Waits for the request to end, and returns the failure with what is known then. For a caller that asks only once. */
     IOException awaitCause(Exceeded failure) throws InterruptedException {
-        return failure.ended.await(GRACE_S, TimeUnit.SECONDS) ? exceeded(failure, failure.ended) : failure;
+        return failure.ended.await(GRACE.toSeconds(), TimeUnit.SECONDS) ? exceeded(failure, failure.ended) : failure;
     }
 
     private <T> T observe(Callable<T> request, CountDownLatch ended) throws Exception {
@@ -102,7 +103,7 @@ final class TimeLimit {
     /** A slow look-up of credentials has to finish once, or no request would ever have them. So the interrupt comes late. */
     private static void abandon(Future<?> request) {
         try {
-            request.get(GRACE_S, TimeUnit.SECONDS);
+            request.get(GRACE.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             request.cancel(true);
         } catch (InterruptedException e) {
