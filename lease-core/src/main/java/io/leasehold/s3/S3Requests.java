@@ -58,12 +58,12 @@ final class S3Requests {
         this.prefix = options.prefix();
         this.timeout = options.timeout();
         this.limit = limit;
-        // Only reads let a slow look-up of credentials finish. A write would be sent after its caller has given up.
+        // Reads get extra time for a slow look-up of credentials. Writes don't, so that they aren't sent late.
         this.readOverrides = overrides(timeout.plus(TimeLimit.GRACE), timeout);
         this.writeOverrides = overrides(timeout, timeout);
     }
 
-    /** The call's timeout interrupts a look-up of credentials. The attempt's begins after the look-up, and closes the connection. */
+    /** The call timeout includes the look-up of credentials. The attempt timeout starts after it. */
     private static AwsRequestOverrideConfiguration overrides(Duration callTimeout, Duration attemptTimeout) {
         return AwsRequestOverrideConfiguration.builder()
                 .apiCallTimeout(callTimeout)
