@@ -17,11 +17,11 @@ public class SampleApplication {
                                            one process; options are Spring Boot's, such as --lease.ttl=10s
             """;
 
-    /** Made by Spring. */
+    /** Called by Spring. */
     protected SampleApplication() {}
 
     /**
-     * Plays a role.
+     * Starts the sample in the given role.
      *
      * @param args the role, then its options
      */

@@ -9,12 +9,15 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.context.ApplicationContext;
 
-/** The application's handler of some partitions. It is not made before the first call, because it may need the partitions itself. */
+/**
+ * Delegates to the application's {@link Partitions.Handler} bean. The bean is resolved lazily, because it may depend on
+ * the {@link Partitions} bean.
+ */
 record BeanHandler(BeanFactory beans, String bean) implements Partitions.Handler {
 
     /**
-     * The handler with the lease's name as its qualifier, or the only one for the only partitioned lease. Without any, the
-     * application asks which partitions it has.
+     * Finds the handler whose qualifier is the lease's name. With only one partitioned lease, the qualifier is
+     * optional. If the application has no handler, the result does nothing.
      *
      * @param partitioned the names of all partitioned leases
      */

@@ -9,15 +9,15 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.Environment;
 
 /**
- * Refuses a Spring Boot before 3.5. It is an initializer, because the oldest versions don't find the auto-configurations, and would
- * run the leader's work on every instance.
+ * Fails the start on a Spring Boot older than 3.5. This class is an initializer, because the oldest versions don't find
+ * the auto-configurations. They would run the leader's work on every instance.
  */
 final class BootVersionCheck implements ApplicationContextInitializer<ConfigurableApplicationContext> {
     private static final Pattern TOO_OLD = Pattern.compile("([12]|3\\.[0-4])\\..*");
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
-        // Spring Boot 2 knows no version if its jar was repackaged.
+        // Spring Boot 2 returns null if its jar was repackaged.
         check(Objects.requireNonNullElse(SpringBootVersion.getVersion(), "2.x"), context.getEnvironment());
     }
 

@@ -15,9 +15,9 @@ import org.springframework.context.annotation.ConfigurationCondition;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Matches if there is a bean of a type. Unlike {@code @ConditionalOnBean}, it also counts a bean that isn't a default candidate.
- * That is how an application defines a connection for the lease alone. If it also has a default one, a property has to
- * name the lease's.
+ * Matches if a bean of the given type exists. Unlike {@code @ConditionalOnBean}, it also counts beans that aren't
+ * default candidates. An application uses such a bean to give the lease a dedicated connection. If the application also
+ * has a default connection, a property has to select the dedicated one.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -12,8 +12,8 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Matches if a property binds to true. Spring Boot's property conditions compare text instead, so they take {@code yes} or a
- * trailing blank for false.
+ * Matches if a property binds to true. Spring Boot's property conditions compare text instead, so they treat
+ * {@code yes} or a value with a trailing space as false.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

@@ -7,7 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.springframework.context.annotation.Conditional;
 
-/** Only where the lease or its state is kept in a store of this kind: nothing of another one is made, or waited for. */
+/**
+ * Matches if the lease or its state uses the given store. The starter therefore neither creates nor waits for the beans
+ * of unused stores.
+ */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Conditional(OnStore.class)

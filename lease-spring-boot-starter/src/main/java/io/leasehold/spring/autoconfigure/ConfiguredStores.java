@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
-/** Selects the factory for a lease and for its state, as the properties say. */
+/** Creates the stores of a lease and of its state with the factories that the properties select. */
 final class ConfiguredStores implements LeaseStores {
     private final LeaseProperties properties;
     private final Map<String, StoreFactory> factories = new HashMap<>();
@@ -42,17 +42,23 @@ final class ConfiguredStores implements LeaseStores {
         return stateFactory().stateStore(settings);
     }
 
-    /** The stores of a member lease after the first. A search for member leases asks for many that are never used. */
+    /**
+     * Creates the stores of a member lease other than the first. They have no startup check, because the search for
+     * member leases opens many stores that are never used.
+     */
     Partitions.Stores ofFurtherMember(LeaseSettings settings) {
         return new Partitions.Stores(furtherLeaseStore(settings), stateFactory().furtherStateStore(settings));
     }
 
-    /** Has no startup check. */
+    /** Creates a lease store without a startup check. */
     LeaseStore furtherLeaseStore(LeaseSettings settings) {
         return leaseFactory().furtherLeaseStore(settings);
     }
 
-    /** An instance that always leads reads the lease's id and epoch from the state's store, so that it continues that state. */
+    /**
+     * With {@code lease.store=none}, returns the state's factory. The instance reads the lease's id and epoch from that
+     * store, so that it can continue the existing state.
+     */
     private StoreFactory leaseFactory() {
         if (!isChosen) {
             throw advice.noneChosen();

@@ -9,7 +9,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.convert.ConverterNotFoundException;
 
-/** Binds an entry of {@code lease.leases} that has no properties of its own. Older versions of Spring Boot fail at its empty value. */
+/**
+ * Binds an entry of {@code lease.leases} that has no properties of its own. Older versions of Spring Boot can't convert
+ * its empty value.
+ */
 class EmptyLeases extends AbstractBindHandler {
 
     EmptyLeases(BindHandler parent) {

@@ -14,7 +14,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.context.ApplicationContext;
 
-/** The instances behind partitions. Each tells the others how it stands to each lease, in a line with tabs. */
+/**
+ * Tracks the instances for {@code lease.spread}. Each instance publishes a note through the partitions. The note has a
+ * tab-separated line for each lease, with the lease's name, the holder id and the instance's readiness.
+ */
 final class KnownInstances extends PartitionsLifecycle implements LeaseInstances {
     private static final String TAB = "\t";
 
@@ -32,7 +35,10 @@ final class KnownInstances extends PartitionsLifecycle implements LeaseInstances
         return leases.size() == 1 ? LeaderLifecycle.PHASE : super.getPhase();
     }
 
-    /** The leases step down when their partitions stop, which is long before their own phase. */
+    /**
+     * Extends the renewals for the shutdown now. The leases step down when their partitions stop, which is long before
+     * their own lifecycle phase.
+     */
     @Override
     public void stop(Runnable callback) {
         leases.stream().flatMap(ShutdownRenewals::termOf).forEach(renewals::lengthen);

@@ -4,7 +4,10 @@ import io.leasehold.store.LeaseConfigurationException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Tells what a person has to change before a lease can work. The outermost cause counts, which names the property. */
+/**
+ * Reports a configuration error and its remedy. Uses the outermost {@link LeaseConfigurationException}, because that
+ * one names the property.
+ */
 final class LeaseFailureAnalyzer extends AbstractFailureAnalyzer<LeaseConfigurationException> {
 
     @Override

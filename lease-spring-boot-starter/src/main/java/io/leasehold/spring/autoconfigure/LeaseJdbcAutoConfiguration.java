@@ -48,8 +48,8 @@ final class LeaseJdbcAutoConfiguration {
     LeaseJdbcAutoConfiguration() {}
 
     /**
-     * Created after tools such as Flyway have created the tables. It looks the data source up now, not with the first lease, so
-     * that the context closes the data source after the stores have returned their connections.
+     * Creates the factory after tools such as Flyway have created the tables. The data source is resolved eagerly, so
+     * that the context closes it only after the stores have returned their connections.
      */
     @Bean
     @DependsOnDatabaseInitialization

@@ -6,15 +6,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.sql.init.DatabaseInitializationMode;
 
 /**
- * The properties of leases and states in a database.
+ * The properties of the JDBC store.
  *
  * @param dataSource Bean name of the DataSource that holds the tables. Defaults to the only one, or the primary one.
- * @param table Table of the leases, after a schema and a dot where one is needed.
- * @param stateTable Table of the states, after a schema and a dot where one is needed.
+ * @param table Name of the lease table, optionally qualified with a schema.
+ * @param stateTable Name of the state table, optionally qualified with a schema.
  * @param notices Whether to announce a released lease with NOTIFY. Only used with PostgreSQL.
  * @param initializeSchema When to create or migrate the tables at startup.
- * @param abortStaleTransactions Whether the next leader may abort the transactions that this instance leaves open. Adds a
- *     statement to the start of each transaction of the leader.
+ * @param abortStaleTransactions Whether the next leader may abort the transactions that this instance leaves open. Adds
+ *     a statement to the start of each transaction of the leader.
  */
 @ConfigurationProperties("lease.jdbc")
 record LeaseJdbcProperties(

@@ -17,8 +17,9 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.core.env.Environment;
 
 /**
- * Keeps leases and states in Kubernetes. Uses the address and the credentials of the application's {@link KubernetesClient} bean.
- * Without such a bean, the client library finds the cluster that the application runs in.
+ * Keeps leases and states in Kubernetes. Uses the address and the credentials of the application's
+ * {@link KubernetesClient} bean. Without such a bean, the client library finds the cluster that the application runs
+ * in.
  */
 @AutoConfiguration(before = LeaseAutoConfiguration.class)
 @ConditionalOnClass(KubernetesClient.class)
@@ -26,7 +27,7 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties({LeaseProperties.class, LeaseKubernetesProperties.class})
 final class LeaseKubernetesAutoConfiguration {
 
-    /** Crash detection also works for leases in other stores. */
+    /** Matches if Kubernetes is used as a store or for crash detection, which works with any store. */
     static final class OnUse extends AnyNestedCondition {
         OnUse() {
             super(ConfigurationPhase.PARSE_CONFIGURATION);
@@ -55,7 +56,7 @@ final class LeaseKubernetesAutoConfiguration {
                 clients);
     }
 
-    /** Null outside Kubernetes, so that the property can be set everywhere. */
+    /** Returns null outside Kubernetes, so that all environments can share the property. */
     @Bean
     @ConditionalOnFlag("lease.kubernetes.detect-crashes")
     @ConditionalOnMissingBean

@@ -5,10 +5,10 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Where in MongoDB leases and their states are.
+ * The properties of the MongoDB store.
  *
  * @param database Name of the database. Defaults to the application's database.
- * @param collection Name of the collection. Transactions use a second one with the suffix "_fences".
+ * @param collection Name of the collection. Transactions use a second collection with the suffix "_fences".
  */
 @ConfigurationProperties("lease.mongodb")
 record LeaseMongoProperties(

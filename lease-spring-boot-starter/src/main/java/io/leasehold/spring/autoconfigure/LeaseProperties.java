@@ -18,43 +18,51 @@ import org.springframework.boot.convert.DurationUnit;
 /**
  * The properties of all leases. Unset properties get the defaults of {@link io.leasehold.LeaseSettings}.
  *
- * <p>Durations carry their unit, such as {@code 30s} or {@code PT30S}. A number alone counts nanoseconds, so that it is
- * refused as too short instead of being taken for seconds or milliseconds.
+ * <p>A duration needs a unit, such as {@code 30s} or {@code PT30S}. A plain number is read as nanoseconds. It is
+ * therefore rejected as too short, instead of being mistaken for seconds or milliseconds.
  *
- * @param enabled Whether the starter is active. If false, the application has no lease and every instance runs everything.
+ * @param enabled Whether the starter is active. If false, the application has no lease and every instance runs
+ *     everything.
  * @param name Name of the lease, shared by all instances of the application. Defaults to spring.application.name.
- * @param holderId Prefix of the id of this process. A random suffix is appended. Defaults to the host name and the process id.
+ * @param holderId Prefix of the id of this process. A random suffix is appended. Defaults to the host name and the
+ *     process id.
  * @param store Where the lease is kept. With "none" this instance always leads, without an election.
- * @param file the lease in a directory
- * @param state the state that the lease fences
- * @param ttl How long the lease is valid without a renewal, and how long a standby waits before it takes over. Defaults to
- *     30s.
+ * @param file the properties of the file store
+ * @param state the properties of the state
+ * @param ttl How long the lease is valid without a renewal, and how long a standby waits before it takes over. Defaults
+ *     to 30s.
  * @param renewInterval Time between two renewals. Defaults to a sixth of the ttl.
- * @param drainTimeout How long before the end of its term a leader that can't renew begins to stop its work. Defaults to a third
- *     of the ttl.
- * @param stepDownTimeout How long a leader that steps down keeps renewing while it waits for its work. At least the drain timeout.
- *     Defaults to ten times the ttl.
- * @param retryDelay Delay before a failed read or write of the lease is retried. Defaults to a tenth of the renew interval,
- *     between 50ms and 1s.
- * @param maxClockSkew Largest difference between the clocks of two instances. Only used when a new process finds an expired
- *     lease. Defaults to 60s.
- * @param listeners Listener ids and bean names of the containers that run on the leader only, or "*" for all. Defaults to none.
- * @param startAttempts Failures in a row of a listener or a stream before the leader offers the lease to other instances.
+ * @param drainTimeout Time reserved for stopping the work if renewals fail. The work begins to stop this long before
+ *     the term ends. Defaults to a third of the ttl.
+ * @param stepDownTimeout How long a leader that steps down keeps renewing while it waits for its work. At least the
+ *     drain timeout. Defaults to ten times the ttl.
+ * @param retryDelay Delay before a failed read or write of the lease is retried. Defaults to a tenth of the renew
+ *     interval, between 50ms and 1s.
+ * @param maxClockSkew Largest difference between the clocks of two instances. Only used when a new process finds an
+ *     expired lease. Defaults to 60s.
+ * @param listeners Listener ids and bean names of the containers that run on the leader only, or "*" for all. Defaults
+ *     to none.
+ * @param startAttempts Number of consecutive failures of a listener or a stream after which the leader offers the lease
+ *     to other instances.
  * @param onListenerStop What the leader does when the application stops a listener that follows the lease.
  * @param silenceTimeout How long a stream may go without an event or a keep-alive before it reconnects. 0 for no limit.
- * @param jobRecords Whether the leader records the runs of scheduled jobs in the state, so that no other instance repeats them.
- *     Jobs with catchUp are always recorded.
- * @param detectCrashes Whether a standby takes over before the ttl if the process of the leader has ended. Turn it off if
- *     processes or running machines are cloned.
- * @param spread Whether the instances know each other: they share several leases, and the live page shows who could take over.
- * @param weight How many partitions or shared leases this instance gets, in relation to other instances.
- * @param stuckAfter How long a call for a partition may take before health and metrics report it. The call is not interrupted.
- * @param partitionRecords Whether each partition gets its own record for its checkpoints once all instances support that. If
- *     false, a rollback to a release without such records stays possible. Has no effect after the switch.
+ * @param jobRecords Whether the leader records the runs of scheduled jobs in the state, so that no other instance
+ *     repeats them. Jobs with catchUp are always recorded.
+ * @param detectCrashes Whether a standby takes over before the ttl if the process of the leader has ended. Turn it off
+ *     if processes or running machines are cloned.
+ * @param spread Whether the instances track each other. If true, several leases are spread over the instances, and the
+ *     live page shows the standbys.
+ * @param weight Share of the partitions or spread leases that this instance gets, relative to the weights of the other
+ *     instances.
+ * @param stuckAfter How long a call for a partition may take before health and metrics report it. The call is not
+ *     interrupted.
+ * @param partitionRecords Whether each partition gets its own record for its checkpoints once all instances support
+ *     that. If false, a rollback to a release without such records stays possible. Has no effect once the records are
+ *     in use.
  * @param leases Several leases by name, instead of one. Unset properties are inherited from "lease".
  * @param verifyDelay Delay before a failed read or write of the lease is retried, unless lease.retry-delay is set.
  * @param integrationRole Role of the Spring Integration endpoints that run on the leader only.
- * @param leaderOnly the methods that run on the leader only
+ * @param leaderOnly the properties of LeaderOnly methods
  */
 @ConfigurationProperties("lease")
 record LeaseProperties(
@@ -137,17 +145,17 @@ record LeaseProperties(
         S3,
         /** In MongoDB. */
         MONGODB,
-        /** Nowhere: this instance always leads, or the lease has no state. */
+        /** No store. For a lease, this instance always leads. For a state, the lease has no state. */
         NONE
     }
 
     /**
-     * The lease in a directory.
+     * The properties of the file store.
      *
-     * @param path Directory of the lease, on a file system that all instances share. Required if the lease is kept in files.
-     *     With several leases, each uses a subdirectory with its name.
+     * @param path Directory of the lease, on a file system that all instances share. Required if the lease is kept in
+     *     files. With several leases, each uses a subdirectory with its name.
      * @param create Whether to create a missing directory. Its parent must exist.
-     * @param groupAccess Whether the group of the files may read and write them, and not only their owner.
+     * @param groupAccess Whether the files are readable and writable by their group as well as by their owner.
      */
     public record File(
             @Nullable String path,
@@ -155,36 +163,38 @@ record LeaseProperties(
             @DefaultValue("false") boolean groupAccess) {}
 
     /**
-     * The state that the lease fences.
+     * The properties of the state.
      *
-     * @param store Where the state is kept. With "none" there is no state. Defaults to files if a path is set, and to the store
-     *     of the lease otherwise.
-     * @param path Directory of the state, which must not be that of the lease. Defaults to "state" in the lease's directory.
-     *     With several leases, each uses a subdirectory with its name.
+     * @param store Where the state is kept. With "none" there is no state. Defaults to files if a path is set, and to
+     *     the store of the lease otherwise.
+     * @param path Directory of the state, which must differ from the lease's directory. Defaults to "state" in the
+     *     lease's directory. With several leases, each uses a subdirectory with its name.
      */
     public record State(@Nullable Store store, @Nullable String path) {}
 
     /**
-     * One of several leases.
+     * The properties of one entry of {@code lease.leases}.
      *
      * @param holderId Prefix of the id of this process in this lease. A random suffix is appended.
-     * @param file this lease in a directory of its own
-     * @param state the state that this lease fences
+     * @param file the directory of this lease
+     * @param state the directory of this lease's state
      * @param ttl How long this lease is valid without a renewal.
      * @param renewInterval Time between two renewals of this lease.
-     * @param drainTimeout How long before the end of its term a leader that can't renew this lease begins to stop its work.
+     * @param drainTimeout Time reserved for stopping the work if renewals of this lease fail.
      * @param stepDownTimeout How long a leader that steps down keeps renewing this lease while it waits for its work.
      * @param retryDelay Delay before a failed read or write of this lease is retried.
      * @param maxClockSkew Largest difference between the clocks of two instances, for this lease.
      * @param listeners Listener ids and bean names of the containers that run on the leader of this lease only.
-     * @param startAttempts Failures in a row of a listener or a stream before the leader offers this lease to other instances.
+     * @param startAttempts Number of consecutive failures of a listener or a stream after which the leader offers this
+     *     lease to other instances.
      * @param onListenerStop What the leader does when the application stops a listener that follows this lease.
      * @param silenceTimeout How long a stream of this lease may go without an event or a keep-alive.
-     * @param partitions Number of partitions that are spread over all instances, instead of one leader for all the work.
+     * @param partitions Number of partitions to spread over all instances. If set, this lease has no single leader.
      * @param stuckAfter How long a call for a partition of this lease may take before it is reported.
      * @param partitionRecords Whether each partition of this lease gets its own record for its checkpoints.
      * @param verifyDelay Deprecated name of retry-delay.
-     * @param integrationRole Role of the Spring Integration endpoints that follow this lease. Deprecated: use listeners.
+     * @param integrationRole Role of the Spring Integration endpoints that follow this lease. Deprecated: use
+     *     listeners.
      */
     public record Named(
             @Nullable String holderId,
@@ -207,14 +217,14 @@ record LeaseProperties(
             @Nullable String integrationRole) {}
 
     /**
-     * A directory of one of several leases.
+     * The directory of a named lease or of its state.
      *
      * @param path Directory of this lease or of its state. Defaults to a subdirectory with the lease's name.
      */
     public record NamedDirectory(@Nullable String path) {}
 
     /**
-     * The methods that run on the leader only.
+     * The properties of {@code @LeaderOnly} methods.
      *
      * @param enabled Whether a standby skips calls of LeaderOnly methods. If false, every instance runs them.
      */

@@ -30,9 +30,9 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * The application's property sources, with environment variables assigned to the leases that other sources declare. A variable
- * can't contain a dash, so Spring Boot alone would bind {@code LEASE_LEASES_ORDERFEED_TTL} to a second lease beside {@code
- * order-feed}.
+ * A view of the application's property sources that maps environment variables to the leases declared elsewhere. A
+ * variable can't contain a dash, so Spring Boot alone would bind {@code LEASE_LEASES_ORDERFEED_TTL} to a second lease
+ * beside {@code order-feed}.
  */
 final class LeasePropertySources {
     private static final Bindable<Map<String, LeaseProperties.Named>> NAMED_LEASES =
@@ -58,7 +58,10 @@ final class LeasePropertySources {
         binder = new Binder(sources, placeholders(originals, environment));
     }
 
-    /** A placeholder configurer can have sources that the environment lacks. Only the environment resolves relaxed names. */
+    /**
+     * Resolves placeholders from both the environment and the given sources. Only the environment supports relaxed
+     * names, but a placeholder configurer can have additional sources.
+     */
     private static PlaceholdersResolver placeholders(
             Iterable<ConfigurationPropertySource> originals, Environment environment) {
         List<PropertySource<?>> all = new ArrayList<>();
@@ -116,7 +119,10 @@ final class LeasePropertySources {
                 : List.of();
     }
 
-    /** Omits names in brackets. Spring Boot ignores their variables, and applying one could move an existing lease. */
+    /**
+     * Returns the leases that are declared outside environment variables. Omits names in brackets, because Spring Boot
+     * ignores variables for them. Applying such a variable could move an existing lease.
+     */
     private static List<ConfigurationPropertyName> declaredLeases(Iterable<ConfigurationPropertySource> originals) {
         return StreamSupport.stream(originals.spliterator(), false)
                 .filter(source -> !isVariables(source))
@@ -144,7 +150,10 @@ final class LeasePropertySources {
         sources.add(variables.filter(name -> !hidden.contains(name)));
     }
 
-    /** The variable's key in the spelling of its lease. Unknown keys are renamed too, so that they add no lease. */
+    /**
+     * Returns the variable's key with the declared spelling of the lease's name. Unknown keys are renamed too, because
+     * they would otherwise define a second lease.
+     */
     private static Optional<String> declaredKey(
             ConfigurationPropertyName variable, List<ConfigurationPropertyName> declared) {
         ConfigurationPropertyName property = PropertyKeys.withoutIndex(variable);

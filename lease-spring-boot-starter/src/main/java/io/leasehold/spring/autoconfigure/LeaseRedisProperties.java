@@ -5,11 +5,11 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties of leases and states that are kept in Redis.
+ * The properties of the Redis store.
  *
- * @param keyPrefix What the keys and channels of all leases begin with; no braces.
- * @param connectionFactory Name of the LettuceConnectionFactory bean whose server keeps the lease. Required only where there
- *     are several and none is primary.
+ * @param keyPrefix Prefix of all keys and channels. Must not contain braces.
+ * @param connectionFactory Bean name of the LettuceConnectionFactory whose server keeps the lease. Defaults to the only
+ *     one, or the primary one.
  */
 @ConfigurationProperties("lease.redis")
 record LeaseRedisProperties(

@@ -14,9 +14,15 @@ import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.util.ClassUtils;
 
-/** The resources that the starter loads, and what it finds by reflection. The core has its own in {@code META-INF/native-image}. */
+/**
+ * Registers native-image hints for the starter's resources and reflection. The core's hints are in
+ * {@code META-INF/native-image}.
+ */
 final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
-    /** Looked up by name. Without its hint, a library would count as absent, and a transaction might go unfenced. */
+    /**
+     * Types that the starter looks up by name. Without a hint, their library would seem absent, and a transaction might
+     * go unfenced.
+     */
     private static final List<String> OPTIONAL_TYPES = List.of(
             "com.mongodb.client.ClientSession",
             "com.mongodb.client.MongoClient",
@@ -39,7 +45,7 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.transaction.support.TransactionSynchronizationManager",
             "software.amazon.awssdk.services.s3.S3Client");
 
-    /** What the fencing of transactions calls by name, by the type that declares it. */
+    /** The getters that transaction fencing calls by reflection, keyed by their declaring type. */
     private static final Map<String, String> GETTERS = Map.of(
             "org.springframework.jdbc.datasource.DataSourceTransactionManager", "getDataSource",
             "org.springframework.orm.hibernate5.HibernateTransactionManager", "getDataSource",
@@ -49,7 +55,7 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager",
             "org.hibernate.internal.SessionImpl", "isDirty");
 
-    /** Their methods are found by name, because they differ between the versions of Spring Boot. */
+    /** Types that the starter calls by reflection, because they differ between versions of Spring Boot. */
     private static final List<String> VERSIONED_TYPES = List.of(
             "io.awspring.cloud.sqs.listener.ContainerOptions",
             "org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry",
@@ -91,7 +97,7 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
         registerFields(reflection, LeaseProperties.Named.class);
     }
 
-    /** One by one, because Spring 6 and 7 have different categories for all fields. */
+    /** Registers each field separately, because the member category for all fields differs between Spring 6 and 7. */
     private static void registerFields(ReflectionHints reflection, Class<?> type) {
         for (Field field : type.getDeclaredFields()) {
             if (!Modifier.isStatic(field.getModifiers())) {

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.Environment;
 
 /**
- * One lease as configured: what is said for it, else what is said for all.
+ * The effective configuration of one lease. Its own properties override the shared ones.
  *
- * @param properties what is said for all, or for the only one
- * @param name the name; null where the only lease has none
- * @param own what is said for this one of several; null for the only lease
+ * @param properties the shared properties below {@code lease}
+ * @param name the lease's name; null if none is configured
+ * @param own the lease's entry in {@code lease.leases}; null if it has none
  */
 record LeaseSpec(
         LeaseProperties properties,
@@ -28,13 +28,13 @@ record LeaseSpec(
 
     private static final String APPLICATION = "spring.application.name";
 
-    /** The only lease of the application. */
+    /** Returns the configuration of an application without {@code lease.leases}. */
     static LeaseSpec single(LeaseProperties properties, Environment environment) {
         String name = properties.name() != null ? properties.name() : environment.getProperty(APPLICATION);
         return new LeaseSpec(properties, name, null);
     }
 
-    /** One of several leases. */
+    /** Returns the configuration of an entry of {@code lease.leases}. */
     static LeaseSpec named(LeaseProperties properties, String name) {
         return new LeaseSpec(
                 properties, name, Objects.requireNonNull(properties.leases().get(name)));
@@ -74,7 +74,7 @@ record LeaseSpec(
         return names;
     }
 
-    /** Not inherited, because a role can follow only one lease. */
+    /** A named lease doesn't inherit the role, because a role can follow only one lease. */
     @Nullable
     String integrationRole() {
         return own == null ? properties.integrationRole() : own.integrationRole();
@@ -142,7 +142,7 @@ record LeaseSpec(
         }
     }
 
-    /** The name of a property of this one of several leases. */
+    /** Returns the full key of a setting of this named lease. */
     String own(String setting) {
         return "lease.leases." + name + "." + setting;
     }
@@ -159,7 +159,7 @@ record LeaseSpec(
         return properties.name() != null ? "lease.name" : APPLICATION;
     }
 
-    /** Names the property, with the value as it was written. */
+    /** Adds the property's key and its original value to a validation error. */
     private LeaseConfigurationException broken(LeaseConfigurationException e, Environment environment) {
         String setting = Objects.requireNonNull(e.setting());
         if (setting.equals("name")) {

@@ -6,10 +6,11 @@ import io.leasehold.partition.Partitions;
 import java.util.List;
 
 /**
- * Shares leases among the instances. There is a partition for each lease, and whoever works on it is the first to claim that
- * lease. The leases alone decide who leads: if the partitions can't be used, that costs time, and never a second leader.
+ * Spreads leases over the instances. Each lease has a partition, and the partition's owner gets the first chance to
+ * claim the lease. The partitions are only a hint. If they fail, a takeover is slower, but there is never a second
+ * leader.
  *
- * @param leases in the same order on all instances
+ * @param leases the leases, in the same order on all instances
  */
 record LeaseSpread(List<LeaderLease> leases) implements Partitions.Handler {
     LeaseSpread {
@@ -21,7 +22,7 @@ record LeaseSpread(List<LeaderLease> leases) implements Partitions.Handler {
         leases.get(partition.number()).letOthersGoFirst(false);
     }
 
-    /** Without its store, the lease couldn't be released, and nobody would lead. */
+    /** Steps down only if the store is reachable. Otherwise the release would fail, and no instance would lead. */
     @Override
     public void end(Partition partition) {
         LeaderLease lease = leases.get(partition.number());

@@ -30,13 +30,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 
-/** Makes the beans of each lease, by its name in {@code lease.leases}; the name is empty if none is set there. */
+/**
+ * The factory methods for the beans that {@link LeasesRegistrar} defines. The parameter {@code name} is a key of
+ * {@code lease.leases}, or empty if that property isn't set.
+ */
 final class Leases {
     /** The name of this bean. */
     static final String BEAN = "leasehold.leases";
 
     private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
-    /** What follows the name of a partitioned lease in that of the first lease behind it. */
+    /** The suffix of the first member lease's name. */
     private static final String FIRST = "-0";
 
     private final LeaseProperties properties;
@@ -53,7 +56,10 @@ final class Leases {
         return stores.leaseStore(settings(name));
     }
 
-    /** After the lease's store, because the state may be in its directory or use its connection. */
+    /**
+     * The unused parameter makes Spring create the lease store first. The state may be in that store's directory, or
+     * use its connection.
+     */
     StateStore stateStore(String name, LeaseStore made) {
         return stores.stateStore(settings(name));
     }
@@ -98,7 +104,7 @@ final class Leases {
         return stores.leaseStore(settings(name).named(name + FIRST));
     }
 
-    /** After the lease's store, because the state may be in its directory. */
+    /** The unused parameter makes Spring create the lease store first, as in {@link #stateStore}. */
     StateStore firstStateStore(String name, LeaseStore made) {
         return stores.stateStore(settings(name).named(name + FIRST));
     }
@@ -115,7 +121,7 @@ final class Leases {
         return partitions;
     }
 
-    /** Lets the instances know each other, and share the leases that have no partitions. */
+    /** Implements {@code lease.spread}: tracks the instances, and spreads the unpartitioned leases over them. */
     KnownInstances spread(Stream<LeaderLease> leases) {
         List<LeaderLease> shared = leases.sorted(
                         Comparator.comparing(lease -> lease.settings().name()))
@@ -150,8 +156,8 @@ final class Leases {
     }
 
     /**
-     * Partitions close their lease stores, so each further start needs a new one. A store in memory has nothing to close, and a new
-     * one would be empty.
+     * Supplies a new lease store for each restart, because partitions close their lease stores when they stop. An
+     * in-memory store is reused, because it has nothing to close and a new one would be empty.
      */
     private Supplier<Partitions.Stores> firstStores(LeaseSettings settings, Partitions.Stores first) {
         AtomicBoolean used = new AtomicBoolean();
@@ -198,11 +204,11 @@ final class Leases {
         return lease -> detectors.forEach(lease::addCrashDetector);
     }
 
-    /** All leases, as streams need them. */
+    /** Returns the stream settings of every lease. */
     List<StreamLease> forStreams() {
         Stream<StreamLease> withLeader = context.getBeanProvider(LeaderLifecycle.class).stream()
                 .map(lifecycle -> forStreams(lifecycle.lease().settings(), lifecycle.lease()));
-        // Creates lazy beans, which then take the handler of their streams.
+        // This also creates lazy Partitions beans, which obtain the handler for their streams when they are created.
         Stream<StreamLease> partitioned = context.getBeanProvider(Partitions.class).stream()
                 .map(Partitions::name)
                 .filter(properties::isPartitioned)

@@ -29,8 +29,8 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.StringUtils;
 
 /**
- * Registers the beans of each lease, from its store to its lifecycle. A bean of the application takes the place of each; with
- * several leases it has to be qualified by the lease's name, as these are.
+ * Registers the beans of each lease, from its stores to its lifecycle. The application can replace each of them with
+ * its own bean. With several leases, every such bean needs the lease's name as its qualifier.
  */
 final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
     private static final Logger LOG = LoggerFactory.getLogger(LeasesRegistrar.class);
@@ -78,7 +78,7 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
                 || binder.bind("lease.store", Store.class).orElse(Store.FILE) != Store.FILE;
     }
 
-    /** The beans of one lease. */
+    /** Registers the beans of one lease. */
     private final class OneLease {
         private final BeanDefinitionRegistry registry;
         private final @Nullable String name;
@@ -100,7 +100,7 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
             }
         }
 
-        /** Each partitioned lease has several stores; the first ones are looked at when the application starts. */
+        /** Only the stores of the first member lease are beans. They are checked at startup. */
         void registerPartitions(String lease) {
             RuntimeBeanReference partitions = own(Partitions.class);
             if (partitions == null) {
@@ -134,7 +134,7 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
             return lease;
         }
 
-        /** The application's own bean; of several the primary one. */
+        /** Refers to the application's bean of that type, or to the primary one of several. Null if there is none. */
         private @Nullable RuntimeBeanReference own(Class<?> type) {
             List<String> found = Stream.of(beans.getBeanNamesForType(type, true, false))
                     .filter(bean -> only || BeanFactoryAnnotationUtils.isQualifierMatch(key()::equals, bean, beans))
@@ -157,13 +157,13 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
                 definition.getConstructorArgumentValues().addIndexedArgumentValue(i, arguments[i]);
             }
             if (type == LeaderLease.class) {
-                // The lifecycle closes the lease, before what its listeners need is closed.
+                // The lifecycle closes the lease earlier, while the beans that its listeners need still exist.
                 definition.setDestroyMethodName("");
             }
             if (name != null) {
                 definition.addQualifier(new AutowireCandidateQualifier(Qualifier.class, name));
             }
-            // An application may have its own "stateStore", say, of another type.
+            // The prefix avoids a clash with an unrelated bean of the application, such as "stateStore".
             String bean =
                     "leasehold." + (name == null ? "" : name + ".") + StringUtils.uncapitalize(type.getSimpleName());
             definition.setFallback(type == LeaseSettings.class);

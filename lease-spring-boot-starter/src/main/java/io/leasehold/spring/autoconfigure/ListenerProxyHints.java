@@ -18,8 +18,9 @@ import org.springframework.context.Lifecycle;
 import org.springframework.util.ClassUtils;
 
 /**
- * The JDK proxies that guard listeners. A proxy has all interfaces of its listener, so this covers the libraries' adapters, lambdas
- * and the application's beans. It can't know a listener class of the application that is no bean.
+ * Registers native-image hints for the JDK proxies that guard listeners. A proxy implements all interfaces of its
+ * listener. The hints cover the libraries' adapters, lambdas and the application's beans. They can't cover a listener
+ * class of the application that isn't a bean.
  */
 final class ListenerProxyHints implements RuntimeHintsRegistrar, BeanRegistrationAotProcessor {
     private static final String JMS = "org.springframework.jms.listener.";
@@ -27,7 +28,7 @@ final class ListenerProxyHints implements RuntimeHintsRegistrar, BeanRegistratio
     private static final String AMQP = "org.springframework.amqp.";
     private static final String PULSAR = "org.springframework.pulsar.listener.";
 
-    /** An interface stands for its lambdas. */
+    /** The known listener types. The interfaces cover listeners that are lambdas. */
     static final List<String> LISTENERS = List.of(
             "jakarta.jms.MessageListener",
             JMS + "SessionAwareMessageListener",
@@ -104,7 +105,7 @@ final class ListenerProxyHints implements RuntimeHintsRegistrar, BeanRegistratio
                 isKafka ? find(KAFKA + "DelegatingMessageListener", loader).stream() : Stream.empty());
     }
 
-    /** Spring's proxies call their targets by reflection. */
+    /** Also registers the methods, because Spring's proxies call their targets by reflection. */
     private static void register(RuntimeHints hints, Class<?>[] own, Stream<Class<?>> introduced) {
         Set<Class<?>> interfaces = new LinkedHashSet<>(List.of(own));
         introduced.forEach(interfaces::add);

@@ -9,7 +9,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** Whether {@code lease.store} or {@code lease.state.store} names a kind of store. */
+/** Evaluates {@link ConditionalOnStore} against {@code lease.store} and {@code lease.state.store}. */
 final class OnStore extends SpringBootCondition {
 
     @Override

@@ -10,7 +10,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ApplicationContextEvent;
 
-/** Starts to work on partitions after everything else in the context, and stops before it. */
+/** Starts the partitions in the context's last lifecycle phase, and therefore stops them first. */
 class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<ApplicationContextEvent> {
     final Partitions partitions;
     final ShutdownRenewals renewals;
@@ -28,7 +28,7 @@ class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<Applica
     @Override
     public void start() {
         if (!closed.isDone()) {
-            // The context has stopped waiting for the last stop, which then returns within a ttl.
+            // The previous stop has outlasted the phase's timeout. Without renewals, it returns within a ttl.
             renewals.end();
             closed.join();
         }

@@ -31,7 +31,7 @@ final class PropertyKeys {
 
     private PropertyKeys() {}
 
-    /** The classes whose fields are read. */
+    /** Returns the properties classes, whose fields define the keys. */
     static List<Class<?>> types() {
         List<Class<?>> types = new ArrayList<>(List.of(
                 LeaseProperties.class,
@@ -71,7 +71,7 @@ final class PropertyKeys {
         return ConfigurationPropertyName.adapt(key, '.');
     }
 
-    /** The elements in a range as they were written, each after a dot or in brackets. */
+    /** Formats a range of the name's elements in their original spelling, with their dots or brackets. */
     static String elements(ConfigurationPropertyName name, int from, int to) {
         StringBuilder text = new StringBuilder();
         for (int i = from; i < to; i++) {
@@ -91,12 +91,12 @@ final class PropertyKeys {
         return name.isNumericIndex(name.getNumberOfElements() - 1) ? name.getParent() : name;
     }
 
-    /** Lower case, without separators. */
+    /** Normalizes a key to lower case without separators. */
     static String uniform(String key) {
         return key.toLowerCase(Locale.ROOT).replaceAll("[-_.\\[\\]\\s]", "");
     }
 
-    /** The keys that a name may stand for: those of its lease, or the global ones. */
+    /** Returns the valid keys at the name's level: the keys of its named lease, or else the global keys. */
     static List<String> candidates(ConfigurationPropertyName name) {
         return LEASES.isAncestorOf(name) ? ofLease(text(name.chop(3))) : GLOBAL;
     }

@@ -16,8 +16,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 /**
- * Warns about keys that have no effect, and about values that probably select another lease than intended. Values aren't
- * corrected, because data may be stored under them, and running instances may use them.
+ * Warns about keys that have no effect, and about values that probably select another lease than intended. Values
+ * aren't corrected, because data may be stored under them, and running instances may use them.
  */
 final class PropertyWarnings {
     private record Mistake(String regex, String description) {}
@@ -58,7 +58,7 @@ final class PropertyWarnings {
         checkLeaseNames();
     }
 
-    /** Never logs the value, which may be a misplaced secret. */
+    /** Warns about an unknown key. Never logs the value, which may be a misplaced secret. */
     private void checkKey(ConfigurationProperty property, boolean isVariable) {
         ConfigurationPropertyName name = PropertyKeys.withoutIndex(property.getName());
         if (isKnown(name, isVariable) || isEmptySection(property)) {

@@ -13,10 +13,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease of a process that is taken for the only instance: nobody contends, so it is free at once, also after the
- * process was suspended past a ttl, and no term is written. Only a live leader in the configured store is waited for.
- * Its id and the lowest next epoch are those of the configured stores, so that the state there goes on, is fenced as ever,
- * and is still this lease's when it is contended for again.
+ * The lease store for {@code lease.store=none}, which assumes that this process is the only instance. Terms are kept in
+ * memory only. The lease is free at once, even after the process was suspended for longer than the ttl. The instance
+ * waits only if the configured store shows a live leader.
+ *
+ * <p>The lease's id and the last epoch come from the configured stores. The existing state therefore stays usable and
+ * fenced. It also still belongs to the lease if the election is turned on again.
  */
 final class SingleInstanceStore implements LeaseStore {
     private final LeaseStore configured;
@@ -40,7 +42,7 @@ final class SingleInstanceStore implements LeaseStore {
         LeaseSnapshot found = configured.read();
         requireNobodyLeads(found.record());
         StateHead head = states == null ? StateHead.NONE : states.head();
-        // In memory the id of the last process is gone, and only the state knows it.
+        // An in-memory lease store loses its id at a restart, so take the id from the state.
         String id = configured.location().startsWith("memory:") && head.leaseId() != null
                 ? head.leaseId()
                 : found.leaseId();

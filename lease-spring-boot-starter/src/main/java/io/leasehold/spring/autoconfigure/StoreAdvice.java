@@ -12,9 +12,12 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionEvaluationReport;
 import org.springframework.util.ClassUtils;
 
-/** Tells from the application's beans and class path which stores it can use, and what it lacks for the others. */
+/**
+ * Builds the error for a store that isn't chosen or can't be used. Inspects the application's beans and class path to
+ * find out what each store is missing.
+ */
 final class StoreAdvice {
-    /** What a store requires and the application lacks. */
+    /** A requirement of a store that the application doesn't meet. */
     private record Lack(String requirement, String remedy) {}
 
     private static final String DATA_SOURCE = "a DataSource bean";
@@ -171,7 +174,7 @@ final class StoreAdvice {
                 : new Lack(LETTUCE_BEAN, "Add spring-boot-starter-data-redis, with its Lettuce.");
     }
 
-    /** A condition sees only the declared type, even if the bean turns out to be a Lettuce factory. */
+    /** Checks the bean's declared type, because the auto-configuration's condition can't see its runtime type. */
     private boolean isDeclaredAsLettuce(String bean) {
         Class<?> type = beans.containsBeanDefinition(bean)
                 ? beans.getMergedBeanDefinition(bean).getResolvableType().resolve()

@@ -14,7 +14,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
 
-/** {@code --lease.check}: tells whether this instance could hold its leases, and ends the process before any work begins. */
+/**
+ * Implements {@code --lease.check}. Reports whether this instance could hold its leases, and exits before any work
+ * begins.
+ */
 final class StoreCheck implements SmartInitializingSingleton {
     private interface Check {
         void run() throws Exception;
@@ -27,14 +30,14 @@ final class StoreCheck implements SmartInitializingSingleton {
     private final IntConsumer exit;
     private int status;
 
-    /** A check that ends with the exit code 0, or 1 if a lease can't be held or every transaction would fail. */
+    /** The exit code is 1 if a lease can't be held or every transaction would fail, and 0 otherwise. */
     StoreCheck(ApplicationContext context, PrintStream out, IntConsumer exit) {
         this.context = context;
         this.out = out;
         this.exit = exit;
     }
 
-    /** The flag needs no value. */
+    /** A flag without a value counts as true. */
     static boolean isRequested(Environment environment) {
         return environment.containsProperty(FLAG)
                 && Binder.get(environment).bind(FLAG, Boolean.class).orElse(true);

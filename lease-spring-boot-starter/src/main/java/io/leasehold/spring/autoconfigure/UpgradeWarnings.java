@@ -20,7 +20,9 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
 
-/** Warns at startup about deprecated properties, and about configurations that meant something else in release 29346d7. */
+/**
+ * Warns at startup about deprecated properties, and about settings whose meaning has changed since the first release.
+ */
 final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent>, Ordered {
     private static final Logger LOG = LoggerFactory.getLogger(UpgradeWarnings.class);
 
@@ -32,7 +34,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         this.context = context;
     }
 
-    /** Before the election begins, so that no container starts while the status is read. */
+    /** Runs before the election begins, so that no container starts while the status is read. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -54,7 +56,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         context.getBeanProvider(ListenerSource.class).stream()
                 .flatMap(ListenerSource::containers)
                 .filter(container -> !(container instanceof OptionalContainer optional && optional.isUnused()))
-                // That release knew endpoints only by their role.
+                // The first release selected Spring Integration endpoints only by their role.
                 .filter(container -> !(container instanceof EndpointContainer)
                         || container.name().startsWith(ListenerNames.ROLE))
                 .map(ListenerContainer::name)

@@ -1,4 +1,4 @@
-/** Auto-configuration of a lease, its properties, and what is said when they are wrong. */
+/** The auto-configuration of leases, their properties, and the reports of configuration errors. */
 @NullMarked
 package io.leasehold.spring.autoconfigure;
 

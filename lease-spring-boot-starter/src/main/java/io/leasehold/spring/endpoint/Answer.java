@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
 /**
- * What has come of a request.
+ * The response body that reports an operation's result.
  *
- * @param leader who leads now; null if nobody is known to
+ * @param leader the current leader; null if none is known
  */
 record Answer(String message, @Nullable Leader leader) {
     private static final int CONFLICT = 409;
@@ -17,7 +17,7 @@ record Answer(String message, @Nullable Leader leader) {
         return new WebEndpointResponse<>(new Answer(message, LeaseView.leader(lease.status())));
     }
 
-    /** Another instance has to be asked. */
+    /** Rejects a request that only the leader can serve. */
     static WebEndpointResponse<Answer> notLeading(LeaderLease lease) {
         return conflict("This instance doesn't lead. Ask the leader", lease);
     }

@@ -12,7 +12,10 @@ import org.springframework.http.server.PathContainer;
 import org.springframework.http.server.PathContainer.PathSegment;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Recognizes the requests to Leasehold's endpoints. Lazy, because servlet filters are created before the endpoints. Thread-safe. */
+/**
+ * Recognizes the requests to Leasehold's endpoints. Resolves the endpoints lazily, because servlet filters are created
+ * before them. Thread-safe.
+ */
 final class EndpointRoutes {
     private static final EndpointId LEASE = EndpointId.of(LeaseEndpoint.ID);
     private static final EndpointId STATE = EndpointId.of(LeaseStateEndpoint.ID);
@@ -51,7 +54,10 @@ final class EndpointRoutes {
         return lease == null || endpoint == null ? null : new Route(endpoint.rulesFor(lease), isWrite(method, STATE));
     }
 
-    /** The segment after the endpoint's own path. Empty if there is none, and null if the path is elsewhere. */
+    /**
+     * Returns the path segment that names the lease. It is empty for the endpoint's root, and null for a path outside
+     * the endpoint.
+     */
     private @Nullable String leaseIn(String path, EndpointId id) {
         String root = mapped.obtain().getPath(id);
         if (root == null || !(path.equals(root) || path.startsWith(root + "/"))) {

@@ -14,14 +14,17 @@ import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonWriteFeature;
 
-/** Reads and writes flat JSON objects. Uses no mapper, which would need newer Jackson annotations than early Spring Boot 3.5 has. */
+/**
+ * Reads and writes flat JSON objects. Avoids Jackson's mapper, because the Jackson annotations of early Spring Boot 3.5
+ * releases are too old for it.
+ */
 final class JsonText {
     private static final JsonFactory JSON =
             JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
     private JsonText() {}
 
-    /** From bytes, Jackson also recognizes UTF-16 and a byte order mark. */
+    /** Passes the default charset as raw bytes, so that Jackson can detect UTF-16 and a byte order mark. */
     static JsonParser parser(byte[] body, Charset charset) {
         return charset.equals(StandardCharsets.UTF_8)
                 ? JSON.createParser(ObjectReadContext.empty(), body)

@@ -29,16 +29,16 @@ import org.springframework.core.io.Resource;
 import org.springframework.util.MimeType;
 
 /**
- * Shows the leases of the application as JSON, and live on a page. With {@code management.endpoint.lease.access=unrestricted}
- * it also makes this instance step down. Reading costs no I/O.
+ * Shows the leases of the application as JSON, and live on a page. With
+ * {@code management.endpoint.lease.access=unrestricted} it also lets an operator make this instance step down. Reading
+ * costs no I/O.
  */
 @WebEndpoint(id = LeaseEndpoint.ID, defaultAccess = Access.READ_ONLY)
-// Spring Boot 3 recognizes an optional parameter only by Spring's own, deprecated annotation.
 @SuppressWarnings({"deprecation", "MultipleNullnessAnnotations"})
 final class LeaseEndpoint {
     static final String ID = "lease";
 
-    /** A body has only a duration, and may say that there is none. */
+    /** The body is small, because it has only the field {@code rest}, which may be null. */
     static final RequestRules RULES = new RequestRules(
             Set.of("rest", "file"), new Selectors("name"), true, Long.MAX_VALUE, 16 * 1024, "Post only the field rest");
 
@@ -69,10 +69,10 @@ final class LeaseEndpoint {
     }
 
     /**
-     * What this instance knows.
+     * All leases as this instance sees them.
      *
-     * @param now its clock, to compare the other times with
-     * @param partitioned the leases with partitions, by name
+     * @param now this instance's current time, as a reference for the other timestamps
+     * @param partitioned the partitioned leases, by name
      */
     record Leases(Instant now, List<LeaseView> leases, Map<String, PartitionsView> partitioned) {}
 
@@ -89,8 +89,9 @@ final class LeaseEndpoint {
     }
 
     /**
-     * A page beside the JSON, which it reads. Nothing is inline, because a content security policy may forbid that. All files
-     * have the page's path, so the same access rules and proxy routes apply to them.
+     * Serves the live page, which polls the JSON. Its script and styles are separate files, because a content security
+     * policy may forbid inline ones. All files share the page's path, so the same access rules and proxy routes apply
+     * to them.
      */
     @ReadOperation(produces = "text/html;charset=UTF-8")
     WebEndpointResponse<Resource> page(
@@ -108,8 +109,8 @@ final class LeaseEndpoint {
     /**
      * Makes this instance step down, and waits for the next leader.
      *
-     * @param rest how long this instance may not lead, such as {@code 2h}, whether it leads now or not; {@code 0s} lets it take
-     *     part again
+     * @param rest how long this instance stays out of the election, such as {@code 2h}. It also applies to a standby.
+     *     {@code 0s} ends the rest.
      */
     @WriteOperation
     WebEndpointResponse<Answer> stepDown(

@@ -17,7 +17,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 
-/** The endpoints, where there is the actuator and they are exposed. */
+/** Configures the actuator endpoints {@code lease} and {@code leasestate}, if they are exposed. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass({OperationInvokerAdvisor.class, ConditionalOnAvailableEndpoint.class})
 @ConditionalOnBean(LeaseStores.class)

@@ -35,9 +35,10 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 
 /**
- * Reads and replaces the state of a lease, on the leader only: its term fences the write. Any instance reads the checkpoints of a
- * partition, and its owner replaces them. The state may be confidential, so nobody has access unless
- * {@code management.endpoint.leasestate.access} says so.
+ * Reads and replaces the state of a lease. Only the leader serves these requests, because its term fences the write.
+ * Any instance can read the checkpoints of a partition, but only the owner can replace them.
+ *
+ * <p>The state may be confidential, so access is off until {@code management.endpoint.leasestate.access} grants it.
  */
 @WebEndpoint(id = LeaseStateEndpoint.ID, defaultAccess = Access.NONE)
 final class LeaseStateEndpoint {
@@ -45,10 +46,10 @@ final class LeaseStateEndpoint {
 
     private static final Selectors SELECTORS = new Selectors("nameOfTheLease", "numberOfThePartition");
 
-    /** An import is copied several times until it is written, so it may fill only this part of the heap. */
+    /** A body may take 1/16 of the heap, because it is copied several times before it is written. */
     private static final int HEAP_SHARE = 16;
 
-    /** However short an entry is, its copies take several hundred bytes. */
+    /** The bytes of heap to allow for each entry. Even the copies of a short entry take several hundred bytes. */
     private static final int HEAP_PER_ENTRY = 2048;
 
     private final List<LeaderLifecycle> lifecycles;
@@ -77,7 +78,7 @@ final class LeaseStateEndpoint {
                 Set.of(), SELECTORS, false, heap / HEAP_PER_ENTRY, (int) Math.min(ofStore, ofHeap), remedy);
     }
 
-    /** Only an open state knows the limit of its store. */
+    /** Returns the lease's open states, because only an open state knows its store's size limit. */
     private Stream<LeaderState> statesOf(String name) {
         Partitions partitions = partitionsOf(name);
         return partitions != null
@@ -88,7 +89,7 @@ final class LeaseStateEndpoint {
                         .map(Lease::state);
     }
 
-    /** By lease, and with the epochs. */
+    /** Returns the epoch and the entries of each lease, by the lease's name. */
     @ReadOperation
     Map<String, Object> readAll() {
         return lifecycles.stream()
@@ -99,14 +100,14 @@ final class LeaseStateEndpoint {
                                 .getBody()));
     }
 
-    /** The entries alone, as they can be posted again. */
+    /** Returns only the entries, in the format that {@link #write} accepts. */
     @ReadOperation
     WebEndpointResponse<?> read(@Selector String nameOfTheLease) {
         LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
         return lease == null ? withoutLeader(nameOfTheLease) : ask(lease, state -> new TreeMap<>(state.entries()));
     }
 
-    /** Replaces all entries, which ends the term. Waits for the next leader, and returns the entries that it begins with. */
+    /** Replaces all entries, which ends the term. Waits for the next leader, and returns the new entries. */
     @WriteOperation
     WebEndpointResponse<?> write(@Selector String nameOfTheLease, Posted posted) {
         LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
@@ -118,7 +119,7 @@ final class LeaseStateEndpoint {
             return Answer.notLeading(lease);
         }
         if (posted.entries().isEmpty()) {
-            // A file that curl can't find looks like this.
+            // curl posts an empty body if it can't find its input file.
             return Answer.refused(
                     WebEndpointResponse.STATUS_BAD_REQUEST, "Nothing was posted, so the state is left as it is");
         }
@@ -133,7 +134,7 @@ final class LeaseStateEndpoint {
         return new WebEndpointResponse<>(new TreeMap<>(posted.entries()));
     }
 
-    /** The checkpoints of a partition as they are in the store, whichever instance has it. */
+    /** Reads a partition's checkpoints from the store. This instance needn't own the partition. */
     @ReadOperation
     WebEndpointResponse<?> readPartition(@Selector String nameOfTheLease, @Selector String numberOfThePartition) {
         return onPartition(
@@ -142,7 +143,7 @@ final class LeaseStateEndpoint {
                 (partitions, number) -> new WebEndpointResponse<>(new TreeMap<>(partitions.checkpoints(number))));
     }
 
-    /** Replaces all checkpoints of a partition that this instance has, and restarts its work. */
+    /** Replaces all checkpoints of a partition that this instance owns, and restarts its work. */
     @WriteOperation
     WebEndpointResponse<?> writePartition(
             @Selector String nameOfTheLease, @Selector String numberOfThePartition, Posted posted) {
@@ -156,7 +157,7 @@ final class LeaseStateEndpoint {
                         : replace(partitions, number, posted.entries()));
     }
 
-    /** Removes all checkpoints of a partition that this instance has, and restarts its work. */
+    /** Removes all checkpoints of a partition that this instance owns, and restarts its work. */
     @DeleteOperation
     WebEndpointResponse<?> clearPartition(@Selector String nameOfTheLease, @Selector String numberOfThePartition) {
         return onPartition(
@@ -225,7 +226,7 @@ final class LeaseStateEndpoint {
         return Answer.refused(status, String.valueOf(e.getMessage()));
     }
 
-    /** An operation is given the posted values that it names. This one is given all. */
+    /** Passes all posted fields as a {@link Posted}. The actuator alone binds only fields that match a parameter. */
     static OperationInvoker withAllPosted(OperationInvoker invoker) {
         return context -> {
             Map<String, String> posted = new HashMap<>();

@@ -18,15 +18,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease as this instance sees it.
+ * A lease as this instance sees it. The component names are the released JSON fields.
  *
  * @param location where the lease is kept
- * @param leader who leads; null if nobody is known to
- * @param instance the one that answers
- * @param instances how each instance stands, by its holder id: {@code leads}, {@code ready}, or why it couldn't take over; null
- *     if the instances don't know each other
- * @param unconfirmedRenewals renewals by this instance that couldn't be confirmed, since its start
- * @param unconfirmedStreak how many of them there were in a row until now
+ * @param leader the current leader; null if none is known
+ * @param instance this instance
+ * @param instances the status of each instance by holder id: {@code leads}, {@code ready}, or why it can't take over;
+ *     null without {@code lease.spread}
+ * @param unconfirmedRenewals the number of unverified renewals since this instance started
+ * @param unconfirmedStreak the current number of consecutive unverified renewals
  * @param refusedCommits commits by this instance that were refused because another leader had taken over
  * @param terms the last terms, newest last
  */
@@ -47,7 +47,7 @@ record LeaseView(
     record Leader(String holder, long epoch, @Nullable Instant since) {}
 
     /**
-     * The instance that answers.
+     * The instance that serves the request.
      *
      * @param role {@code leader}, {@code standby} or {@code none}
      * @param steppingDown whether it leads, and its work is stopping
@@ -55,7 +55,7 @@ record LeaseView(
      * @param failure why it can't read the lease or the state; null if it can
      * @param confirmed when its last renewal was confirmed; null if it doesn't lead
      * @param leadsUntil when its term ends if no other renewal is confirmed; null if it doesn't lead
-     * @param restsUntil when it can lead again; null if it wasn't told to rest
+     * @param restsUntil when it can lead again; null if it isn't resting
      */
     record Instance(
             String holder,
@@ -67,7 +67,7 @@ record LeaseView(
             @Nullable Instant leadsUntil,
             @Nullable Instant restsUntil) {}
 
-    /** What runs on the leader only. */
+    /** The listener containers that run on the leader only. */
     record Listeners(
             String stage,
             List<String> running,
@@ -96,7 +96,10 @@ record LeaseView(
                 StreamView.of(lease.settings().name(), streams));
     }
 
-    /** The last term is the leader's, unless it has ended. Another kind of client may lead without a history. */
+    /**
+     * Returns the current leader, or null if none is known. Its start time comes from the term history. A leader that
+     * uses another library may have no entry there.
+     */
     static @Nullable Leader leader(LeaseStatus status) {
         String holder = status.currentHolder();
         Term last = status.terms().stream().reduce((earlier, later) -> later).orElse(null);
@@ -106,7 +109,7 @@ record LeaseView(
         return holder == null ? null : new Leader(holder, status.epoch(), null);
     }
 
-    /** Whoever has the lease leads, whatever it last said itself. */
+    /** Marks the lease's holder as the leader, regardless of the readiness that it last published. */
     private static Map<String, String> instances(Map<String, String> known, @Nullable Leader leader) {
         Map<String, String> instances = new TreeMap<>(known);
         if (leader != null) {

@@ -11,7 +11,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 
-/** Puts a filter with the {@link RequestRules} in front of the endpoints, on the server that has the actuator. */
+/** Registers the filter that applies the {@link RequestRules} on the actuator's web server. */
 @ManagementContextConfiguration(proxyBeanMethods = false)
 @Conditional(LeaseWebAutoConfiguration.OnAnyEndpoint.class)
 final class LeaseWebAutoConfiguration {

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A partitioned lease as this instance sees it: its {@link Partitions.Status}, problems, unconfirmed renewals and streams. */
+/**
+ * A partitioned lease as this instance sees it: its {@link Partitions.Status}, problems, unverified renewals and
+ * streams.
+ */
 record PartitionsView(
         int total,
         int held,

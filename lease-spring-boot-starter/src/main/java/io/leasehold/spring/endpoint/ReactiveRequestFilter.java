@@ -19,7 +19,10 @@ import org.springframework.web.server.WebFilterChain;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Applies the {@link RequestRules}. It runs last, so security filters see the whole request, and refuse it first. */
+/**
+ * Applies the {@link RequestRules}. This filter runs last, so that security filters see the original request and can
+ * reject it first.
+ */
 final class ReactiveRequestFilter implements WebFilter {
     private final EndpointRoutes routes;
 

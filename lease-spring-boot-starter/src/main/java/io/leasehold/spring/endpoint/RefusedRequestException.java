@@ -6,7 +6,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 
-/** A request doesn't reach its operation. The message may quote the body, so it goes only to the client, and is never logged. */
+/**
+ * Rejects a request before it reaches its operation. The message may quote the body, so it goes only to the client, and
+ * is never logged.
+ */
 final class RefusedRequestException extends Exception {
     private static final long serialVersionUID = 1L;
 

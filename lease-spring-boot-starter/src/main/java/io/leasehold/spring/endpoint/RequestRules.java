@@ -15,14 +15,14 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.TokenStreamLocation;
 
 /**
- * What the actuator may see of a request. It would read any body whole, and let the body and the query replace the variables of the
- * path.
+ * Limits a request before the actuator handles it. The actuator alone would read a body of any size, and let the body
+ * and the query override the path variables.
  *
- * @param parameters the query parameters that it sees
+ * @param parameters the query parameters that are passed on
  * @param allowsNull whether a posted value may be null
- * @param mostFields how many entries the heap has room for
- * @param limit the most bytes of a body
- * @param remedy what to do about a larger one
+ * @param maxFields the maximum number of posted fields, which protects the heap
+ * @param limit the maximum size of the body, in bytes
+ * @param remedy the advice in the error for a body that is too large
  */
 record RequestRules(
         Set<String> parameters, Selectors selectors, boolean allowsNull, long mostFields, int limit, String remedy) {
@@ -38,7 +38,7 @@ record RequestRules(
         return RefusedRequestException.tooLarge("The body has more than " + limit + " bytes. " + remedy);
     }
 
-    /** Returns the body for the actuator, in which no field has the name of a selector. */
+    /** Validates the body, and returns it for the actuator. Escapes fields that have the name of a path variable. */
     byte[] check(byte[] body, @Nullable String contentType) throws RefusedRequestException {
         checkLength(body.length);
         Charset charset = charsetOf(contentType);
@@ -90,7 +90,7 @@ record RequestRules(
         return fields;
     }
 
-    /** As in the actuator, a number or a boolean becomes its text. */
+    /** Converts a number or a boolean to a string, as the actuator does. */
     private @Nullable String value(String key, JsonParser parser) throws RefusedRequestException {
         JsonToken token = parser.nextToken();
         String wrong = switch (token) {

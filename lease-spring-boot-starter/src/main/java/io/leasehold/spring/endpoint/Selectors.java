@@ -3,8 +3,9 @@ package io.leasehold.spring.endpoint;
 import java.util.Set;
 
 /**
- * The names of an operation's path variables. The actuator merges them with the posted fields, and a field of the same name wins.
- * So such a field gets a leading underscore on its way through the actuator.
+ * The names of an operation's path variables. The actuator merges them with the posted fields, and a field of the same
+ * name wins. To prevent that, the filter escapes such a field with a leading underscore, and the endpoint removes it
+ * again.
  */
 record Selectors(Set<String> names) {
     private static final String ESCAPE = "_";
@@ -17,7 +18,7 @@ record Selectors(Set<String> names) {
         return names.contains(key);
     }
 
-    /** Also true for a key that looks like an escaped one. */
+    /** Also true for a key that already looks escaped, so that unescaping restores it. */
     boolean needsEscape(String key) {
         int start = 0;
         while (key.startsWith(ESCAPE, start)) {

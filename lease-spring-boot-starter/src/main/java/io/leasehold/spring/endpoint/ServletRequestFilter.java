@@ -24,7 +24,10 @@ import org.springframework.http.MediaType;
 import org.springframework.http.server.RequestPath;
 import org.springframework.web.util.ServletRequestPathUtils;
 
-/** Applies the {@link RequestRules}. It runs last, so security filters see the whole request, and refuse it first. */
+/**
+ * Applies the {@link RequestRules}. This filter runs last, so that security filters see the original request and can
+ * reject it first.
+ */
 final class ServletRequestFilter implements Filter {
     private final EndpointRoutes routes;
 
@@ -51,7 +54,10 @@ final class ServletRequestFilter implements Filter {
         }
     }
 
-    /** The server removes segments such as {@code ..} from its paths, but Spring MVC takes them for names. */
+    /**
+     * Tries both the normalized and the raw path. The server removes segments such as {@code ..}, but Spring MVC treats
+     * them as names.
+     */
     private @Nullable Route routeOf(HttpServletRequest request) {
         String path = Objects.requireNonNullElse(request.getPathInfo(), request.getServletPath());
         Route route = routes.find(request.getMethod(), path);

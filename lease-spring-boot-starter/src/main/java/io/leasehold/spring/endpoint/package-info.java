@@ -1,4 +1,4 @@
-/** The lease in the actuator: for people to look at, and for operators to act on. */
+/** The actuator endpoints and the live page, which let operators inspect and control leases. */
 @NullMarked
 package io.leasehold.spring.endpoint;
 

@@ -9,13 +9,13 @@ import org.springframework.beans.factory.FactoryBean;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Makes health beans for Spring Boot 3. Uses reflection, because the starter is compiled with version 4. */
+/** Creates health beans for Spring Boot 3. Uses reflection, because the starter is compiled with version 4. */
 final class Boot3Health {
     static final String PACKAGE = "org.springframework.boot.actuate.health.";
 
     private Boot3Health() {}
 
-    /** The only indicator, or a component with one part for each check. */
+    /** Creates an indicator for a single check, or a composite for several. */
     static FactoryBean<?> of(Supplier<Map<String, Supplier<HealthReport>>> checks) {
         return new Bean(type("HealthContributor"), () -> {
             Map<String, Object> indicators = checks.get().entrySet().stream()
@@ -62,7 +62,7 @@ final class Boot3Health {
         return ClassUtils.resolveClassName(PACKAGE + name, Boot3Health.class.getClassLoader());
     }
 
-    /** Tells the context the bean's type, which a {@code @Bean} method can't declare. */
+    /** Exposes the bean's type at runtime. A {@code @Bean} method can't declare a type of Spring Boot 3. */
     private record Bean(Class<?> type, Supplier<Object> instance) implements FactoryBean<Object> {
 
         @Override

@@ -21,7 +21,7 @@ final class Boot4Health extends AbstractHealthIndicator {
                 .collect(Collectors.toMap(Map.Entry::getKey, check -> new Boot4Health(check.getValue()))));
     }
 
-    /** The only indicator, or a component with one part for each. */
+    /** Returns a single indicator as it is, and combines several into a composite. */
     static HealthContributor combine(Map<String, ? extends HealthContributor> indicators) {
         return indicators.size() == 1
                 ? indicators.values().iterator().next()

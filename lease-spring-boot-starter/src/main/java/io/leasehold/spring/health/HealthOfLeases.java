@@ -40,7 +40,7 @@ final class HealthOfLeases {
         return byName(beans, LeaderLease.class, lease -> lease.settings().name(), check);
     }
 
-    /** UP on the leader until its term begins to end, and OUT_OF_SERVICE otherwise. */
+    /** Reports UP on the leader until it begins to step down, and OUT_OF_SERVICE otherwise. */
     static HealthReport leader(LeaderLease lease) {
         LeaseStatus status = lease.status();
         return new HealthReport()

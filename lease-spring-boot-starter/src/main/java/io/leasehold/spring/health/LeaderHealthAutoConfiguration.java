@@ -16,8 +16,8 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
 /**
- * The health group {@code leader}, for a load balancer: UP on the holder alone, and no part of the application's own health.
- * Only where {@code management.health.leader.enabled} asks for it.
+ * Adds the health group {@code leader} if {@code management.health.leader.enabled} is true. The group is UP only on the
+ * leader, so a load balancer can route by it. It doesn't affect the application's overall health.
  */
 @AutoConfiguration(
         after = LeaseAutoConfiguration.class,
@@ -30,7 +30,7 @@ final class LeaderHealthAutoConfiguration {
 
     LeaderHealthAutoConfiguration() {}
 
-    /** Of several leases it has one part for each, by its name, and is UP as a whole where all are held. */
+    /** With several leases, the contributor has a component for each. It is UP only if this instance holds them all. */
     @Bean(LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
     @ConditionalOnMissingBean(name = LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
     HealthContributor leaderHealthIndicator(BeanFactory beans) {

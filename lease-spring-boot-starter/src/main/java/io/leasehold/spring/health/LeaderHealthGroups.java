@@ -9,8 +9,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Adds the health group {@code leader}, and keeps its contributor out of the application's own health, because a standby is healthy.
- * Groups that name the contributor, or are named {@code leader}, stay as they are.
+ * Adds the health group {@code leader}, and keeps its contributor out of the application's own health, because a
+ * standby is healthy. Groups that name the contributor, or are named {@code leader}, stay as they are.
  *
  * <p>Wraps Spring Boot's {@code HealthEndpointGroups} in a proxy, because that interface moved in version 4.
  */
@@ -20,7 +20,7 @@ final class LeaderHealthGroups {
 
     private static final String GROUP = "leader";
 
-    /** A name that no group lists. */
+    /** A contributor name that no group lists. A group that includes it must include everything. */
     private static final String ANY = LeaderHealthGroups.class.getName();
 
     private final Object groups;
@@ -62,7 +62,7 @@ final class LeaderHealthGroups {
         if (name.equals(GROUP)) {
             return configured == null ? leader : configured;
         }
-        // A group that includes everything hasn't asked for the contributor.
+        // A group gets the contributor only by naming it, not by including everything.
         return configured != null && includesEverything(configured) ? withoutContributor(configured) : configured;
     }
 
@@ -80,7 +80,7 @@ final class LeaderHealthGroups {
         });
     }
 
-    /** Has the settings of the given group, except for its additional path. */
+    /** Creates the leader group with the settings of the given group, except for its additional path. */
     private Object withOnlyContributor(Object group) {
         return Proxies.implement(groupType, (method, arguments) -> switch (method.getName()) {
             case "isMember" -> isContributor((String) arguments[0]);

@@ -5,11 +5,10 @@ import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
 /**
- * Tells who leads, for a load balancer that is to reach the holder only: UP there until its surrender begins, OUT_OF_SERVICE
- * anywhere else. Costs no I/O. Safe for use by several threads.
+ * A health indicator for a load balancer that should route only to the leader. It reports UP on the leader until the
+ * leader begins to step down, and OUT_OF_SERVICE otherwise. It does no I/O, is thread-safe, and needs Spring Boot 4.
  *
- * <p>Not guaranteed: that a request which was sent here on the strength of it arrives while the lease is still held. This class needs
- * Spring Boot 4.
+ * <p>A request that was routed by this status can still arrive after the instance has lost the lease.
  */
 public final class LeaderHealthIndicator extends AbstractHealthIndicator {
     private final LeaderLease lease;

@@ -15,19 +15,20 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * The health of a lease in this process. A standby is well: UP. Details tell the role, the epoch, the own holder id and
- * who holds, when the term was confirmed last (of a leader), what the listeners do, and the reason wherever the status
- * is not UP. Costs no I/O. Safe for use by several threads.
+ * Checks the health of a lease on this instance, without I/O. A working leader and a working standby are both UP. Any
+ * other status comes with the detail {@code reason}. Thread-safe.
  *
- * <p>DOWN: the state cannot be opened; this process leads and its last commit failed, or a listener does not run, or could
- * not be started; listeners have not stopped in time. UNKNOWN: a standby cannot read the lease, or this process does not contend. Also UNKNOWN:
- * the leader is {@linkplain LeaderLifecycle#isDegraded() degraded}, because a restart by a probe would only interrupt its other work.
+ * <p>The status is DOWN if the state can't be opened, or if listeners haven't stopped in time. A leader is also DOWN if
+ * its last commit failed, or if a listener isn't running or failed to start.
+ *
+ * <p>The status is UNKNOWN if a standby can't read the lease, or if this instance isn't in the election. A
+ * {@linkplain LeaderLifecycle#isDegraded() degraded} leader is also UNKNOWN, because a restart by a probe would only
+ * interrupt its other work.
  */
 final class LeaseHealth implements Supplier<HealthReport> {
     private final LeaderLease lease;
     private final LeaderLifecycle lifecycle;
 
-    /** The health of one lease and of what follows it. */
     LeaseHealth(LeaderLifecycle lifecycle) {
         this.lease = lifecycle.lease();
         this.lifecycle = lifecycle;

@@ -13,14 +13,14 @@ import org.springframework.boot.health.contributor.HealthContributor;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
-/** The health of the leases, with partitions or without, where Spring Boot's health module is there; {@code management.health.lease.enabled} turns it off. */
+/** Adds leases and partitions to the application's health, unless {@code management.health.lease.enabled} is false. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(HealthIndicator.class)
 final class LeaseHealthAutoConfiguration {
 
     LeaseHealthAutoConfiguration() {}
 
-    /** The component is {@code lease}; of several leases it has one part for each, by its name. */
+    /** The health component {@code lease}. With several leases, it has a nested component for each. */
     @Bean
     @ConditionalOnBean(LeaderLifecycle.class)
     @ConditionalOnMissingBean(name = "leaseHealthIndicator")
@@ -29,7 +29,7 @@ final class LeaseHealthAutoConfiguration {
         return Boot4Health.of(HealthOfLeases.leases(beans));
     }
 
-    /** The component is {@code partitions}; with several such leases it has one part for each, by its name. */
+    /** The health component {@code partitions}. With several partitioned leases, it has a nested component for each. */
     @Bean
     @ConditionalOnBean(Partitions.class)
     @ConditionalOnMissingBean(name = "partitionsHealthIndicator")

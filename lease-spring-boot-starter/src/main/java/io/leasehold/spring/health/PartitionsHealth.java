@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The health of some partitions. Costs no I/O.
+ * Checks the health of a partitioned lease on this instance, without I/O.
  *
- * <p>DOWN: an operator has to act. UNKNOWN: this instance can't see the others, a stream fails, or there is another problem. A
- * slow action must not take a working application out of its load balancer.
+ * <p>The status is DOWN only if an operator has to act. It is UNKNOWN for other problems, for example if a stream fails
+ * or this instance can't see the others. A slow action must not take a working application out of its load balancer.
  */
 final class PartitionsHealth implements Supplier<HealthReport> {
     private final Partitions partitions;
@@ -63,7 +63,7 @@ final class PartitionsHealth implements Supplier<HealthReport> {
         return report;
     }
 
-    /** One failure for each stream that has any, or an empty text. */
+    /** Joins the failure messages of the lease's streams. The result is empty if no stream is failing. */
     private String streamFailures() {
         return Stream.ofNullable(streams)
                 .flatMap(all -> all.status().stream())
@@ -72,7 +72,7 @@ final class PartitionsHealth implements Supplier<HealthReport> {
                 .collect(Collectors.joining("; "));
     }
 
-    /** Plain maps, which a native image can serialize without hints. */
+    /** Returns plain maps, which a native image can serialize without hints. */
     private static Map<String, Object> details(List<PartitionProblem> problems) {
         Map<String, Object> byKind = new LinkedHashMap<>();
         for (ProblemGroup group : ProblemGroup.of(problems)) {
@@ -94,7 +94,10 @@ final class PartitionsHealth implements Supplier<HealthReport> {
                 .filter(Objects::nonNull);
     }
 
-    /** A partition counts as held while its work begins, even if that call hangs or is about to fail again. */
+    /**
+     * Whether the work on any partition has begun. A partition already counts as held during {@code begin}, even if
+     * that call hangs or keeps failing.
+     */
     private boolean works(List<PartitionProblem> problems) {
         Set<Integer> notBegun = problems.stream()
                 .filter(problem -> problem.kind() == Kind.BEGIN_FAILS || problem.kind() == Kind.BEGIN_HANGS)
@@ -103,7 +106,7 @@ final class PartitionsHealth implements Supplier<HealthReport> {
         return partitions.held().stream().anyMatch(partition -> !notBegun.contains(partition.number()));
     }
 
-    /** Null if the instance isn't DOWN because of such a problem. */
+    /** Returns the advice for the operator, or null if this kind of problem doesn't make the instance DOWN. */
     private @Nullable String remedy(Kind kind, boolean works) {
         return switch (kind) {
             case CHECKPOINTS_LOST ->

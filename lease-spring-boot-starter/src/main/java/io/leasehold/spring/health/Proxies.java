@@ -11,7 +11,7 @@ final class Proxies {
 
     private Proxies() {}
 
-    /** The function implements the abstract methods. The proxy equals only itself. */
+    /** Creates a proxy that passes calls of abstract methods to the function. The proxy equals only itself. */
     @SuppressWarnings("ReferenceEquality")
     static <T> T implement(Class<T> type, BiFunction<Method, Object[], @Nullable Object> function) {
         InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {

@@ -1,4 +1,4 @@
-/** The health of a lease. */
+/** Health indicators for leases and partitions. */
 @NullMarked
 package io.leasehold.spring.health;
 

@@ -11,7 +11,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** The lease in the actuator's info, where there is one; {@code management.info.lease.enabled} turns it off. */
+/** Adds the leases to the actuator's info endpoint, unless {@code management.info.lease.enabled} is false. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass({InfoContributor.class, ConditionalOnEnabledInfoContributor.class})
 @ConditionalOnBean(LeaderLease.class)

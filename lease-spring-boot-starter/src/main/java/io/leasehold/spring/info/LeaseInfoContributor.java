@@ -9,8 +9,8 @@ import org.springframework.boot.actuate.info.Info;
 import org.springframework.boot.actuate.info.InfoContributor;
 
 /**
- * Tells of the lease under {@code lease}: its name, this process's holder id, and its role; of several leases, each of these
- * in a list. Costs no I/O.
+ * Adds the entry {@code lease} to the info endpoint, without I/O. The entry has the lease's name, and this instance's
+ * holder id and role. With several leases, it is a list.
  */
 public final class LeaseInfoContributor implements InfoContributor {
     private final List<LeaderLease> leases;

@@ -1,4 +1,4 @@
-/** The lease in the actuator's info. */
+/** Adds leases to the actuator's info endpoint. */
 @NullMarked
 package io.leasehold.spring.info;
 

@@ -31,22 +31,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gauges and counters of leases, tagged with the lease's name. All are there from the start and sampled whenever a registry
- * asks, so none goes stale; sampling costs no I/O. The holder and the epoch are no tags: each of their values would make a new
- * series. How long operations take is in the timers that are made of the observations. Safe for use by several threads, and
- * with any number of registries.
+ * Registers the gauges and counters of leases with any number of registries. The timers of operations come from
+ * observations instead. No meter shows whether the listeners do useful work. Thread-safe.
  *
- * <p>The exception is {@code lease.partitions.problem}, whose series come and go with the problems, up to a second late.
+ * <p>The meters exist from the start, and are sampled on demand without I/O. The exception is
+ * {@code lease.partitions.problem}, whose series are added and removed once a second. Each meter is tagged with the
+ * lease's name. The holder and the epoch aren't tags, because each value would create a new series.
  *
- * <p>Closing it takes its meters out of the registries. A registry has the meters of a lease once: where it has those of an
- * earlier lease of the same name, the new ones take their place.
+ * <p>New meters replace those of an earlier lease with the same name. {@link #close()} removes them.
  *
- * <p>A hand-over is measured by the successor: from when it, as a standby, last saw its predecessor's lease change, which is
- * a renew or the release, to when all its listeners had been started. The predecessor's last message may have been earlier,
- * and its renew up to a look earlier than it was seen. Not measured is a hand-over from a predecessor that this process never
- * saw change its lease, and one in which the listeners could not be started.
- *
- * <p>Not measured: whether the listeners do useful work.
+ * <p>The successor measures {@code lease.handover}. The time begins when it last saw its predecessor renew or release
+ * the lease, and ends when its own listeners have started. The real gap can be longer: the predecessor's last message
+ * may have been earlier, and a renewal is seen up to one poll late. A hand-over isn't measured if the successor never
+ * saw the lease change, or if its listeners failed to start.
  */
 final class LeaseMetrics implements MeterBinder, AutoCloseable {
     static final Executor IN_A_SECOND = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Workers.SHARED);
@@ -55,15 +52,10 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
     private final Supplier<Stream<Partitions>> partitioned;
     private final Set<MeterRegistry> registries = ConcurrentHashMap.newKeySet();
     private final Set<ProblemGauges> problems = ConcurrentHashMap.newKeySet();
-    /** By identity: another lease's meter of the same name is equal. */
+    /** Compares by identity, because meters with the same name and tags are equal even if their leases differ. */
     private final Set<Meter> meters = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
-    /**
-     * The meters of all leases of an application.
-     *
-     * @param leases the leases and what follows them; not asked for before the meters are bound
-     * @param partitioned those with partitions; likewise
-     */
+    /** The suppliers are called only by {@link #bindTo}, because they can create beans. */
     LeaseMetrics(Supplier<Stream<LeaderLifecycle>> leases, Supplier<Stream<Partitions>> partitioned) {
         this.leases = leases;
         this.partitioned = partitioned;
@@ -120,7 +112,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         gauges.refresh();
     }
 
-    /** Puts the meters of one lease into one registry. */
+    /** Registers the meters of an unpartitioned lease with one registry. */
     private final class LeaseBinding extends Binding {
         private final LeaderLifecycle lifecycle;
         private final LeaderLease lease;
@@ -242,7 +234,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         }
     }
 
-    /** Puts meters with the name of a lease into one registry. */
+    /** Registers meters with one registry, and tags them with the lease's name. */
     private class Binding {
         final MeterRegistry registry;
         final Tags name;
@@ -276,7 +268,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     .register(registry));
         }
 
-        /** A registry holds the source weakly for these, and strongly for the gauges. */
+        /** The registry references a counter's source weakly. The gauges keep that source reachable. */
         final void counter(String meter, String description, Tags tags, Supplier<Number> value) {
             forget(meter, tags);
             meters.add(FunctionCounter.builder(meter, source, s -> value.get().doubleValue())
@@ -285,7 +277,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     .register(registry));
         }
 
-        /** A registry that has a meter keeps it, with the lease that it was made for. */
+        /** Removes an existing meter. The registry would otherwise keep it, still bound to an earlier lease. */
         final void forget(String meter, Tags tags) {
             registry.removeByPreFilterId(new Meter.Id(meter, tags, null, null, Meter.Type.OTHER));
         }

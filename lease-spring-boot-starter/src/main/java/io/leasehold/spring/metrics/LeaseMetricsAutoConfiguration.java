@@ -13,7 +13,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** The meters of all leases, where Micrometer is there. Registries are the business of Spring Boot's actuator. */
+/** Configures the meters of all leases if Micrometer is present. Spring Boot binds them to the registries. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(MeterBinder.class)
 @ConditionalOnBean(LeaseStores.class)

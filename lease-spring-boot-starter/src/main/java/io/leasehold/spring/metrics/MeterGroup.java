@@ -17,8 +17,8 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one job or stream in one registry. Any thread may sample them, and one at a time may add or remove them. The
- * registry holds this object weakly.
+ * The meters of one job or stream in one registry. Any thread may sample them, but only one thread at a time may add or
+ * remove them. The registry holds this object weakly.
  *
  * @param <S> the status that the meters read
  */
@@ -26,7 +26,7 @@ final class MeterGroup<S> {
     private final MeterRegistry registry;
     private final Tags tags;
     private final Supplier<Optional<S>> source;
-    /** By identity, because another context's meter of the same name is equal. */
+    /** Compares by identity, because another context's meter of the same name is equal. */
     private final Set<Meter> meters = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private volatile S last;
@@ -42,7 +42,7 @@ final class MeterGroup<S> {
         gauge(name, description, null, value);
     }
 
-    /** NaN for null. */
+    /** Registers a gauge in seconds. It reports NaN if the value is null. */
     void duration(String name, String description, Function<S, @Nullable Duration> value) {
         gauge(name, description, "seconds", status -> {
             Duration time = value.apply(status);
@@ -50,7 +50,7 @@ final class MeterGroup<S> {
         });
     }
 
-    /** Seconds since 1970, or NaN for null. */
+    /** Registers a gauge in seconds since 1970. It reports NaN if the value is null. */
     void timestamp(String name, String description, Function<S, @Nullable Instant> value) {
         gauge(name, description, "seconds", status -> {
             Instant time = value.apply(status);
@@ -76,12 +76,12 @@ final class MeterGroup<S> {
                 .register(registry));
     }
 
-    /** A registry would keep the meter of an earlier context. */
+    /** Removes an existing meter. The registry would otherwise keep it, still bound to an earlier context. */
     private void removeEarlier(String name, Tags all) {
         registry.removeByPreFilterId(new Meter.Id(name, all, null, null, Meter.Type.OTHER));
     }
 
-    /** A job that has gone keeps its last status until its meters are removed, so that no counter falls. */
+    /** Falls back to the last status of a job that no longer exists, so that its counters never decrease. */
     private S status() {
         S status = source.get().orElse(last);
         last = status;

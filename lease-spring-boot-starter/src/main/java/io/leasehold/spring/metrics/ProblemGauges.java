@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A gauge for each current problem of one lease's partitions, up to a limit. A registry can't ask which gauges exist, so they are
- * refreshed regularly until the close. Thread-safe.
+ * Keeps a gauge for each current problem of a partitioned lease, up to a limit. A registry can't discover gauges on
+ * demand, so this class refreshes them periodically until it is closed. Thread-safe.
  */
 final class ProblemGauges implements AutoCloseable {
     private static final int MOST = 20;
     private static final Logger LOG = LoggerFactory.getLogger(ProblemGauges.class);
 
-    /** @param rank how many problems of its kind come before it */
+    /** @param rank the problem's index among the problems of the same kind */
     private record Ranked(PartitionProblem problem, int rank) {}
 
     private final Partitions partitions;
@@ -42,7 +42,7 @@ final class ProblemGauges implements AutoCloseable {
                 .register(registry);
     }
 
-    /** Refreshes the gauges now, and then again and again. */
+    /** Refreshes the gauges, and schedules the next refresh. */
     synchronized void refresh() {
         if (closed) {
             return;
@@ -55,7 +55,7 @@ final class ProblemGauges implements AutoCloseable {
         later.execute(this::refresh);
     }
 
-    /** The kinds take turns, so that a frequent one doesn't hide the others. */
+    /** Selects problems round-robin by kind, so that a frequent kind doesn't hide the others. */
     private static List<MultiGauge.Row<?>> rows(List<PartitionProblem> problems) {
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         List<Ranked> ranked = new ArrayList<>();

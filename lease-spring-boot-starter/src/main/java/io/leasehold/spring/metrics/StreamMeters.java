@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.Optional;
 
-/** Defines the meters of a stream. The partition is no tag, because a lease can have thousands. */
+/** Defines the meters of a stream. The partition isn't a tag, because a lease can have thousands. */
 final class StreamMeters {
     private StreamMeters() {}
 

@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The meters of jobs and streams. Jobs come and go, and a registry can't ask which meters exist, so the set of meters is refreshed
- * regularly until the close. Their values are sampled when a registry asks, without I/O. Thread-safe.
+ * Registers the meters of jobs and streams. Jobs can appear and disappear, and a registry can't discover meters on
+ * demand. This class therefore refreshes the set of meters periodically until it is closed. Their values are sampled on
+ * demand, without I/O. Thread-safe.
  */
 final class WorkMetrics implements MeterBinder, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WorkMetrics.class);

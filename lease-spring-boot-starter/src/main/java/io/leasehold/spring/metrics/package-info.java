@@ -1,4 +1,4 @@
-/** The meters of a lease. */
+/** Micrometer meters for leases, partitions, jobs and streams. */
 @NullMarked
 package io.leasehold.spring.metrics;
 

@@ -14,7 +14,7 @@ import java.util.Locale;
 @Deprecated
 public class DefaultLeaseObservationConvention implements LeaseObservationConvention {
 
-    /** The convention that counts where there is no other. */
+    /** Creates the default convention. */
     public DefaultLeaseObservationConvention() {}
 
     @Override
@@ -22,7 +22,7 @@ public class DefaultLeaseObservationConvention implements LeaseObservationConven
         return "lease." + text(operation);
     }
 
-    /** Such as {@code renew orders}. */
+    /** Returns the operation and the lease's name, such as {@code renew orders}. */
     @Override
     public String getContextualName(LeaseObservationContext context) {
         return text(context.getOperation()) + " " + context.getLease();

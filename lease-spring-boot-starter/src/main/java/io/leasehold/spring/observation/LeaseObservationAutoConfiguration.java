@@ -12,8 +12,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 
 /**
- * The observations of all leases, in the application's {@link ObservationRegistry}. Where there are meters, too, Spring Boot
- * makes timers of them.
+ * Reports the operations of all leases to the application's {@link ObservationRegistry}. If the application has a meter
+ * registry, Spring Boot also records them as timers.
  */
 @AutoConfiguration(
         after = LeaseAutoConfiguration.class,
@@ -28,7 +28,7 @@ final class LeaseObservationAutoConfiguration {
 
     LeaseObservationAutoConfiguration() {}
 
-    /** Not lazy: nobody but the lease asks for it, and the lease does not know it. */
+    /** The bean is eager, because no other bean depends on it. It adds itself to the leases. */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean

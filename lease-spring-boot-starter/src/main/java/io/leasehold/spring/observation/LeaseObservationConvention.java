@@ -5,7 +5,7 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 
 /**
- * Names and tags the observations of all leases, if it is a bean. Implementations must be thread-safe.
+ * A bean of this type names and tags the observations of all leases. Implementations must be thread-safe.
  *
  * @deprecated Use an {@code ObservationFilter} to tag observations, and a {@code MeterFilter} to rename timers.
  */

@@ -10,19 +10,19 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes an observation of each operation of a lease, such as {@code lease.renew}. One object serves any number of leases. Safe
- * for use by several threads.
+ * Creates an observation for each operation of a lease, such as {@code lease.renew}. One instance can observe any
+ * number of leases. Thread-safe.
  *
- * <p>An operation is the current observation of a thread while that thread works on it, so that what a listener's start or a
- * store's write does in turn is part of it; a drain is waited for by no thread. A commit is written for several callers at
- * once, and no part of what any of them is doing.
+ * <p>The observation is current on the thread that performs the operation. Observations from a listener's start or a
+ * store's write therefore become its children. A drain has no such thread. A commit isn't a child of its caller's
+ * observation, because one write can serve several callers.
  */
 @SuppressWarnings("deprecation")
 public final class LeaseObservations implements LeaseObserver {
     private final ObservationRegistry registry;
     private final @Nullable LeaseObservationConvention convention;
 
-    /** Observations that nobody makes yet: a lease has to be told of its observer. */
+    /** Creates an observer with the default names. The caller has to add it to a lease. */
     LeaseObservations(ObservationRegistry registry) {
         this(registry, null);
     }

@@ -1,4 +1,4 @@
-/** What a lease does, as observations of Micrometer: for timers and for traces. */
+/** Micrometer observations of a lease's operations, for timers and traces. */
 @NullMarked
 package io.leasehold.spring.observation;
 

@@ -12,18 +12,19 @@ import org.springframework.context.annotation.Import;
 import org.springframework.test.context.TestPropertySource;
 
 /**
- * On a test class with an application context, such as one with {@code @SpringBootTest}: the application's lease is in memory
- * and in the hands of the test, which takes a {@link TestLease} as a parameter, or {@link TestLeases} where there are
- * several.
+ * Keeps the application's leases in memory, so that a test decides when the application leads. Add it to a test class
+ * that has an application context, for example from {@code @SpringBootTest}. A test method takes a {@link TestLease} as
+ * a parameter, or {@link TestLeases} if the application has several leases.
  *
- * <p>In a slice such as {@code @DataJpaTest} or {@code @WebMvcTest}, it adds the beans of the lease. Listeners that the slice
- * leaves out are ignored.
+ * <p>Before each test, the application becomes a standby and its checkpoints are removed. The ttl is three seconds,
+ * unless the test class overrides it with its own property source.
  *
- * <p>{@link io.leasehold.state.LeaderState#fence()} only checks the term: at the call, and again before the transaction commits.
- * Unlike in production, it needs no transaction on the state's database.
+ * <p>In a slice such as {@code @DataJpaTest} or {@code @WebMvcTest}, the annotation adds the beans of the lease.
+ * Listeners that the slice leaves out are ignored.
  *
- * <p>Every test begins as a standby and without checkpoints. The ttl is three seconds, unless the test class says otherwise by
- * a property source of its own.
+ * <p>In a test, {@link io.leasehold.state.LeaderState#fence()} only checks that the term is still valid. It checks when
+ * it is called, and again before the transaction commits. Unlike in production, it needs no transaction on the state's
+ * database.
  */
 @Documented
 @Inherited

@@ -25,11 +25,11 @@ import java.util.function.Supplier;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
- * A lease in memory that a test gives to the application and takes from it. At first another holds it. Safe for use by
- * several threads.
+ * An in-memory lease that a test can grant to the application and revoke. Initially, a simulated other instance holds
+ * the lease. Thread-safe.
  *
- * <p>Time is real: what depends on the ttl takes that long, so tests set a short one, as {@link LeaseTest} does. Methods that
- * wait do so for half a minute at most.
+ * <p>The lease expires in real time, so tests need a short ttl. {@link LeaseTest} sets one. Methods that wait time out
+ * after 30 seconds.
  */
 public final class TestLease {
     private static final String OTHER = "another";
@@ -43,17 +43,17 @@ public final class TestLease {
     private final LeaseStore store = new Store();
     private volatile boolean frozen;
 
-    /** The lifecycle is asked for when a method waits for the application. */
+    /** The lifecycle is resolved lazily, because it depends on the stores of this object. */
     TestLease(Supplier<LeaderLifecycle> application) {
         this.application = application;
         takeAway();
     }
 
     /**
-     * Lets the application lead, and waits until it does and its listeners have been started.
+     * Makes the application the leader, and waits until its listeners have started.
      *
-     * @return the lease, which the application holds
-     * @throws IllegalStateException when it does not lead in time
+     * @return the lease, which the application now holds
+     * @throws IllegalStateException if the wait times out
      */
     public LeaderLease grant() {
         frozen = false;
@@ -68,10 +68,11 @@ public final class TestLease {
     }
 
     /**
-     * Lets another take the lease, as if this process had been frozen past its ttl, and waits until the application's
-     * listeners have stopped. A hand-over with notice is {@link LeaderLease#stepDown()}.
+     * Gives the lease to another instance, and waits until the application's listeners have stopped. This simulates a
+     * process that was paused for longer than the ttl. To test a graceful hand-over, call
+     * {@link LeaderLease#stepDown()} instead.
      *
-     * @throws IllegalStateException when they do not stop in time
+     * @throws IllegalStateException if the wait times out
      */
     public void revoke() {
         frozen = false;
@@ -80,7 +81,7 @@ public final class TestLease {
         await("stop", () -> !led.lease().isHeld() && led.listeners().stage() == Stage.HELD_BACK);
     }
 
-    /** As each test finds it: the application stands by, and nothing has been committed. */
+    /** Makes the application a standby, and removes its checkpoints. */
     void reset() {
         revoke();
         LeaderLease lease = application.get().lease();
@@ -93,23 +94,25 @@ public final class TestLease {
     }
 
     /**
-     * From now on every read and write of the lease fails. A holder goes on until its drain point, stops its listeners, and
-     * ends its term by itself at its deadline; a standby stays one. Does not wait. Ended by {@link #thaw()}, {@link
-     * #grant()} or {@link #revoke()}.
+     * Simulates an outage of the lease store, and returns at once. Every read and write of the lease fails until the
+     * test calls {@link #thaw()}, {@link #grant()} or {@link #revoke()}.
+     *
+     * <p>A leader keeps working until only the drain timeout is left of its term. It then stops its listeners, and its
+     * term ends by the deadline. A standby remains a standby.
      */
     public void freeze() {
         frozen = true;
     }
 
-    /** Ends what {@link #freeze()} began. */
+    /** Ends the outage that {@link #freeze()} simulates. */
     public void thaw() {
         frozen = false;
     }
 
     /**
-     * Lets a successor open the state, which ends the application's term before this method returns. Checkpoints and the
-     * transactions of the leader's work then fail with {@link NotHolderException}. Does not wait for that work, so it may be
-     * called from within it.
+     * Simulates a successor that opens the state. The application's term ends before this method returns. Checkpoints
+     * and the transactions of the leader's work then fail with {@link NotHolderException}. This method doesn't wait for
+     * the work to stop, so the work itself may call it.
      */
     public void fence() {
         Optional<Lease> term = application.get().lease().current();

@@ -15,7 +15,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 
 /**
- * Keeps the leases of an application in memory, as {@link TestLeases}. Imported by {@link LeaseTest}; may be imported without JUnit.
+ * Keeps the application's leases in memory, and provides the {@link TestLeases} bean. {@link LeaseTest} imports this
+ * configuration. A test that doesn't use JUnit can import it directly.
  */
 @Configuration(proxyBeanMethods = false)
 public class TestLeaseConfiguration {

@@ -8,8 +8,8 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /**
- * Takes the application's leases away before each test, and gives test methods the {@link TestLease}, or {@link TestLeases},
- * of their application.
+ * The JUnit extension behind {@link LeaseTest}. It resets the application's leases before each test, and resolves
+ * parameters of type {@link TestLease} and {@link TestLeases}.
  */
 public final class TestLeaseExtension implements BeforeEachCallback, ParameterResolver {
     /**

@@ -16,7 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 
-/** The leases of an application that has several, each moved by hand. Safe for use by several threads. */
+/**
+ * Provides a {@link TestLease} for each lease of the application. A partitioned lease has none, because the application
+ * under test owns all its partitions. Thread-safe.
+ */
 public final class TestLeases implements LeaseStores {
     private final ObjectProvider<LeaderLifecycle> lifecycles;
     private final ObjectProvider<Partitions> partitions;
@@ -30,11 +33,11 @@ public final class TestLeases implements LeaseStores {
     }
 
     /**
-     * One of the leases.
+     * Returns the lease with the given name.
      *
-     * @param name its name
-     * @return the same object for the same name
-     * @throws IllegalArgumentException when the application has no lease of that name
+     * @param name the name of the lease
+     * @return the lease, which is the same object on every call
+     * @throws IllegalArgumentException if the application has no such lease, or if the lease is partitioned
      */
     public TestLease lease(String name) {
         TestLease lease = leases.get(name);
@@ -45,7 +48,7 @@ public final class TestLeases implements LeaseStores {
         return lease;
     }
 
-    /** That of an application which has a single one. */
+    /** Returns the application's only lease. */
     TestLease only() {
         if (leases.size() != 1) {
             throw new IllegalStateException("The application has the leases " + new TreeSet<>(leases.keySet())
@@ -54,13 +57,13 @@ public final class TestLeases implements LeaseStores {
         return leases.values().iterator().next();
     }
 
-    /** Takes all leases away, waits until no listener runs, and removes all checkpoints. */
+    /** Revokes all leases, waits until no listener runs, and removes all checkpoints. */
     void resetAll() {
         leases.values().forEach(TestLease::reset);
         partitions.forEach(each -> TestLease.outsideTransaction(() -> reset(each)));
     }
 
-    /** An open stream would go on from its old position, so its partitions begin again. */
+    /** Removes the checkpoints. Restarts partitions with a stream, which would otherwise keep its old position. */
     private void reset(Partitions each) {
         if (beans.getBean(Streams.class).status().stream()
                 .anyMatch(stream -> stream.lease().equals(each.name()))) {
@@ -91,7 +94,10 @@ public final class TestLeases implements LeaseStores {
                 : made(settings.name()).stateStore();
     }
 
-    /** An application under test has all partitions of a lease. Asks for the bean, because the property has many spellings. */
+    /**
+     * Whether the settings belong to a member lease of a partitioned lease. Looks for the bean instead of the property,
+     * because the property has many spellings.
+     */
     private boolean isPartitioned(LeaseSettings settings) {
         String name = settings.name();
         int dash = name.lastIndexOf('-');

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the application fence a state in memory, which no transaction can include. A test has no other process, so a check of the
- * term just before the commit stands in for the fence. Thread-safe.
+ * Emulates {@code fence()} for an in-memory state, which can't join a transaction. It checks the term just before the
+ * commit instead. That is enough, because a test has no competing process. Thread-safe.
  */
 final class TestTransactions implements Transactions {
     private static final Logger LOG = LoggerFactory.getLogger(TestLease.class);
@@ -39,10 +39,10 @@ final class TestTransactions implements Transactions {
             return true;
         }
         if (!ThreadTransaction.isWriting()) {
-            // Refused as in production.
+            // The delegate rejects this transaction, as it does in production.
             return application.join(state, entries, removals);
         }
-        // Unlike join, this also accepts a transaction that can only be checked.
+        // Unlike join, fenceAll falls back to checking the term if the transaction can't be fenced.
         application.fenceAll(state, () -> {});
         return true;
     }

@@ -1,9 +1,11 @@
 /**
- * For tests of applications: a lease in memory that a test gives and takes.
+ * Support for testing an application with an in-memory lease.
  *
- * <p>{@link io.leasehold.spring.test.LeaseTest} on a test class replaces the stores of its application; {@link
- * io.leasehold.spring.test.TestLease} is then a parameter of its test methods. Spring's test module and, for the annotation,
- * JUnit Jupiter have to be on the class path, as {@code spring-boot-starter-test} brings them.
+ * <p>Annotate a test class with {@link io.leasehold.spring.test.LeaseTest} to replace the application's stores. A test
+ * method can then take a {@link io.leasehold.spring.test.TestLease} to grant and revoke the lease.
+ *
+ * <p>This package needs Spring's test module, and the annotation also needs JUnit Jupiter.
+ * {@code spring-boot-starter-test} includes both.
  */
 @NullMarked
 package io.leasehold.spring.test;

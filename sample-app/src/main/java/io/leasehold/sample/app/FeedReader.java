@@ -11,8 +11,8 @@ import org.springframework.stereotype.Component;
 import org.springframework.transaction.support.TransactionOperations;
 
 /**
- * Reads this instance's share of some feeds. Each feed has a checkpoint of its own, which is committed in the same transaction as
- * what was read.
+ * Reads this instance's share of some feeds. Each feed has a checkpoint of its own, which is committed in the same
+ * transaction as the feed's entries.
  */
 @Component
 @Profile("feeds")

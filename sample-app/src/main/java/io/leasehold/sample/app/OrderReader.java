@@ -41,7 +41,10 @@ class OrderReader {
         }
     }
 
-    /** A topic keeps nothing for an instance that wasn't listening. If no order has come since the last call, asks for it. */
+    /**
+     * A topic keeps nothing for an instance that wasn't listening. Requests a replay if no order has arrived since the
+     * last call.
+     */
     @LeaderOnly
     @Scheduled(fixedDelay = 250)
     void requestMissingOrders() {

@@ -8,8 +8,8 @@ import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * Stores each payment of a queue exactly once. The queue shares its messages among all instances, so no lease is needed. A
- * payment that comes again is known by its number, which is the key of the table.
+ * Stores each payment of a queue exactly once. The queue shares its messages among all instances, so no lease is
+ * needed. A redelivered payment is recognized by its number, which is the key of the table.
  */
 @Component
 @Profile("replica")

@@ -7,7 +7,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Profile;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
 
-/** Spring Boot's own listener containers read topics here, as {@code spring.jms.pub-sub-domain} says. */
+/** Configures listeners for queues. The default ones read topics, because {@code spring.jms.pub-sub-domain} is true. */
 @Configuration(proxyBeanMethods = false)
 @Profile("replica")
 class QueueConfiguration {

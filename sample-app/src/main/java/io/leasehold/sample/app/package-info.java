@@ -1,4 +1,4 @@
-/** The application, as you would write it. The rest of the sample gives it something to do, and disturbs it. */
+/** The application, as you would write it. The rest of the sample sends it messages and injects faults. */
 @NullMarked
 package io.leasehold.sample.app;
 

@@ -10,7 +10,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Profile;
 
-/** An embedded broker and an embedded database, for the processes of this machine and nobody else. Both keep nothing. */
+/** An embedded broker and an embedded database. Both accept only local connections, and persist nothing. */
 @Configuration(proxyBeanMethods = false)
 @Profile("backend")
 class BackendConfiguration {

@@ -1,4 +1,4 @@
-/** What the application needs around it: a message broker and a database. */
+/** The application's infrastructure: a message broker and a database. */
 @NullMarked
 package io.leasehold.sample.backend;
 

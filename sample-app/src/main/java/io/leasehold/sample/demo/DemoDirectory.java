@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The temporary directory of a run, which only its owner can enter: logs, and what the processes
- * themselves regard as the temporary directory.
+ * The temporary directory of a run, which only its owner can access. It holds the logs and the temporary files of the
+ * processes.
  *
  * @param path the directory
  */
 record DemoDirectory(Path path) {
 
-    /** Makes it. */
+    /** Creates the directory. */
     static DemoDirectory create() throws IOException {
         Path path = Files.createTempDirectory(
                 "leasehold-demo-", PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -41,7 +41,7 @@ record DemoDirectory(Path path) {
         return path.resolve(process + ".ready");
     }
 
-    /** Deletes it and everything in it. */
+    /** Deletes the directory and its contents. */
     void delete() throws IOException {
         List<Path> deepestFirst;
         try (Stream<Path> all = Files.walk(path)) {

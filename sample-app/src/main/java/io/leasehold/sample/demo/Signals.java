@@ -6,8 +6,8 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Sends signals that Java cannot, within a millisecond: by a shell that is started beforehand and ends with this process.
- * Used by one thread.
+ * Sends signals that Java cannot send. It starts a shell in advance, so that a signal takes only about a millisecond.
+ * The shell ends with this process. Used by one thread.
  */
 final class Signals {
     private static final String SCRIPT =

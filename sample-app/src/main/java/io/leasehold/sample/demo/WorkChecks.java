@@ -61,7 +61,10 @@ final class WorkChecks {
         database.execute("create view feed as select number from published");
     }
 
-    /** A stream uses up its attempts in a quarter of a ttl, so runs for two thirds of a ttl show a leader that stays. */
+    /**
+     * A stream uses up its attempts in a quarter of a ttl. If the job runs for two thirds of a ttl in one term, the
+     * leader has kept its lease despite the failures.
+     */
     private boolean checkJobGoesOn(Leader first) throws Exception {
         long needed = Math.max(2, settings.ttl().toMillis() * 2 / 3 / RecordedJob.DELAY_MS);
         String runs = "from job_runs where in_term and begun > " + database.number("select max(begun) from job_runs");

@@ -64,7 +64,7 @@ final class PubSubApi {
                 CallOptions.DEFAULT);
     }
 
-    /** The status isn't enough, because other mistakes in a request have the same one. */
+    /** The gRPC status alone isn't enough, because other invalid requests have the same status. */
     static boolean isReplayIdRejected(StatusException failure) {
         Metadata trailers = failure.getTrailers();
         String code = trailers == null ? null : trailers.get(key("error-code"));

@@ -19,8 +19,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Creates stores on a server. Their {@link StartupChecks} run once all beans exist. While the context is stopped, they keep no
- * connection.
+ * Creates stores on a server. Their {@link StartupChecks} run once all beans exist. While the context is stopped, the
+ * stores keep no connection.
  */
 public abstract class ServerStoreFactory
         implements StoreFactory, SmartInitializingSingleton, SmartLifecycle, ApplicationContextAware, DisposableBean {
@@ -43,10 +43,10 @@ public abstract class ServerStoreFactory
 
     protected abstract StateStore newStateStore(LeaseSettings settings);
 
-    /** Gives up the connections that the stores own. Their calls must still work. */
+    /** Releases the connections that the stores own. The stores must remain usable. */
     protected void suspend() {}
 
-    /** Also called at the first start. */
+    /** Reverses {@link #suspend}. It is also called at the first start. */
     protected void resume() {}
 
     @Override
@@ -73,7 +73,10 @@ public abstract class ServerStoreFactory
         return newStateStore(settings);
     }
 
-    /** The timeout of a call. A call that hangs leaves time for a retry before the next renew, and doesn't delay a commit long. */
+    /**
+     * Returns the timeout of a store call. It is short enough to allow a retry before the next renewal, and to keep a
+     * hanging call from delaying a commit for long.
+     */
     protected static Duration timeout(LeaseSettings settings) {
         Duration half = settings.renewInterval().dividedBy(2);
         if (half.compareTo(MIN_CALL_TIMEOUT) < 0) {
@@ -82,7 +85,7 @@ public abstract class ServerStoreFactory
         return half.compareTo(MAX_CALL_TIMEOUT) > 0 ? MAX_CALL_TIMEOUT : half;
     }
 
-    /** Runs the check at once if all singletons exist, as with lazy initialization. */
+    /** Defers the check until all singletons exist. The check of a store that is created later runs at once. */
     private void scheduleCheck(Check check) {
         synchronized (checks) {
             if (!instantiated) {
@@ -115,7 +118,10 @@ public abstract class ServerStoreFactory
         running = true;
     }
 
-    /** A context that closes keeps the connections, because a leader renews while a scheduler awaits its termination. */
+    /**
+     * Releases the connections, unless the context is closing. In that case, the leader still has to renew while a
+     * scheduler waits for its jobs.
+     */
     @Override
     public void stop() {
         running = false;

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the stores of one server. A misconfigured store fails the start. A check without a result is repeated in the
- * background until it has one; a misconfiguration is then logged as an error. Each other cause is logged once. Thread-safe.
+ * Checks the stores of one server. A misconfigured store fails the start. An inconclusive check, such as one that times
+ * out, is retried in the background. If a retry finds a misconfiguration, it logs an error. Other failures are logged
+ * once for each cause. Thread-safe.
  */
 final class StartupChecks {
     interface Check {
@@ -76,7 +77,7 @@ final class StartupChecks {
         }
     }
 
-    /** Returns whether the check had a result. */
+    /** Returns whether the check was conclusive. */
     private boolean retry(Check check) {
         try {
             check.run();
@@ -100,7 +101,7 @@ final class StartupChecks {
         }
     }
 
-    /** While paused, retries are put off, so that they open no connection. */
+    /** Postpones the retries while the context is stopped, so that they open no connection. */
     void setPaused(boolean paused) {
         this.paused = paused;
     }

@@ -14,12 +14,16 @@ public interface StoreFactory {
 
     StateStore stateStore(LeaseSettings settings);
 
-    /** Like {@link #leaseStore}, for a member lease after the first. It may never be used, so it has no startup check. */
+    /**
+     * Like {@link #leaseStore}, for a member lease after the first. It may never be used, so it has no startup check.
+     */
     default LeaseStore furtherLeaseStore(LeaseSettings settings) {
         return leaseStore(settings);
     }
 
-    /** Like {@link #stateStore}, for a member lease after the first. It has no startup check, and repeats no warning. */
+    /**
+     * Like {@link #stateStore}, for a member lease after the first. It has no startup check, and repeats no warning.
+     */
     default StateStore furtherStateStore(LeaseSettings settings) {
         return stateStore(settings);
     }

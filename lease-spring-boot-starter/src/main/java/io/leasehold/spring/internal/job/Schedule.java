@@ -8,24 +8,24 @@ import java.util.Objects;
 import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.scheduling.support.SimpleTriggerContext;
 
-/** The times of one {@code @Scheduled} annotation. Immutable. */
+/** Computes the run times of one {@code @Scheduled} annotation. Immutable. */
 sealed interface Schedule {
-    /** The next time of an expression that has none. */
+    /** Stands for the next run time of a cron expression that never fires again. */
     Instant NEVER = Instant.parse("9999-12-31T00:00:00Z");
 
-    /** The first time of a job that has no record. */
+    /** Returns the first run time of a job that has no record. */
     Instant first(Instant now);
 
-    /** The time that follows a run. */
+    /** Returns the next run time after the given run. */
     Instant after(Instant scheduled, Instant ended);
 
-    /** The last time up to now, of the times that begin with {@code due}. */
+    /** Returns the latest run time between {@code due} and {@code now}, inclusive. */
     Instant latest(Instant due, Instant now);
 
-    /** The first time after the schedule was changed. */
+    /** Returns the first run time of a job whose record was written with a different schedule. */
     Instant afterChange(JobRecord before, Instant now);
 
-    /** Changes if the times change. It is stored. */
+    /** Identifies the schedule in the job's record, so that a leader can detect a change. This is a stored format. */
     String id();
 
     /** A cron expression. The zone applies unless the trigger has its own. */
@@ -43,7 +43,7 @@ sealed interface Schedule {
             return first(scheduled);
         }
 
-        /** A binary search, because millions of times may have passed. */
+        /** Uses a binary search, because millions of run times may have passed. */
         @Override
         public Instant latest(Instant due, Instant now) {
             Instant latest = due;
@@ -60,13 +60,13 @@ sealed interface Schedule {
             return latest;
         }
 
-        /** The old expression was responsible for the past. */
+        /** Skips past run times, because the previous schedule applied then. */
         @Override
         public Instant afterChange(JobRecord before, Instant now) {
             return first(before.hasCompleted(now) ? Objects.requireNonNull(before.completed()) : now);
         }
 
-        /** A trigger doesn't tell its zone, but its times show it. */
+        /** Includes a sample run time to identify the time zone, which the trigger doesn't expose. */
         @Override
         public String id() {
             return this + " from " + first(REFERENCE);

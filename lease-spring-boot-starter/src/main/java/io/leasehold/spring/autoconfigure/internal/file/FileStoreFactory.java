@@ -11,7 +11,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates stores in the configured directories. With {@code lease.store=none} and no directory, it creates them in memory. */
+/**
+ * Creates stores in the configured directories. With {@code lease.store=none} and no directory, it creates them in
+ * memory.
+ */
 public final class FileStoreFactory implements StoreFactory {
     private static final Logger LOG = LoggerFactory.getLogger(FileStoreFactory.class);
 
@@ -59,7 +62,7 @@ public final class FileStoreFactory implements StoreFactory {
         return files.singleInstance() && !paths.isStateSet();
     }
 
-    /** The leases behind partitions and {@code lease.spread} have a numeric suffix, and so do their directories. */
+    /** The member leases of partitions and of {@code lease.spread} have a numeric suffix, as do their directories. */
     private LeasePaths paths(LeaseSettings settings) {
         String name = settings.name();
         int dash = Math.max(0, name.lastIndexOf('-'));

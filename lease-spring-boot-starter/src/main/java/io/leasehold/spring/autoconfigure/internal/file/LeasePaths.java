@@ -12,7 +12,10 @@ final class LeasePaths {
     /** The lease names that are safe as directory names. */
     private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
 
-    /** A hidden name, because it is inside the only lease's directory. Before its first use, that may contain only hidden files. */
+    /**
+     * The prefix of the directories that {@code lease.spread} creates inside a single lease's directory. They are
+     * hidden, because a lease's directory may contain only hidden files before its first use.
+     */
     private static final String INSTANCE = ".instance";
 
     private final FileSettings files;
@@ -20,7 +23,7 @@ final class LeasePaths {
     private final FileSettings.Directories own;
     private final String suffix;
 
-    /** @param suffix follows the lease's name in the name of its directory; usually empty */
+    /** @param suffix the suffix of a member lease, such as {@code -0}; empty for other leases */
     LeasePaths(FileSettings files, String name, String suffix) {
         this.files = files;
         this.name = name;

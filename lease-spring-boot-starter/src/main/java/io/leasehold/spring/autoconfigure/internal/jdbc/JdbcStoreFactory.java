@@ -31,7 +31,7 @@ public final class JdbcStoreFactory extends ServerStoreFactory {
 
     @Override
     protected LeaseStore newLeaseStore(LeaseSettings settings) {
-        // JdbcStores exchanges its connection after twice the timeout.
+        // JdbcStores replaces its connection after twice the timeout.
         leakDetection.check(timeout(settings).multipliedBy(2));
         return stores(settings).lease(settings.name());
     }

@@ -13,7 +13,7 @@ import org.springframework.util.ClassUtils;
 final class LeakDetectionWarning {
     private static final Logger LOG = LoggerFactory.getLogger(LeakDetectionWarning.class);
 
-    /** An idle connection is exchanged up to two seconds late, and then the next one has to be borrowed. */
+    /** Allows for an idle connection that is replaced up to two seconds late, and for borrowing the next one. */
     private static final Duration MARGIN = Duration.ofSeconds(3);
 
     private final DataSource dataSource;
@@ -23,7 +23,7 @@ final class LeakDetectionWarning {
         this.dataSource = dataSource;
     }
 
-    /** @param kept how long a lease keeps a connection before it exchanges it */
+    /** @param kept how long a lease keeps a connection before it replaces it */
     void check(Duration kept) {
         long thresholdMs = isPresent("com.zaxxer.hikari.HikariDataSource")
                         && isPresent("org.springframework.boot.jdbc.DataSourceUnwrapper")

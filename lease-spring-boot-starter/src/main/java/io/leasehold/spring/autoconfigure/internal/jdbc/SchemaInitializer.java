@@ -15,8 +15,8 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.init.ScriptException;
 
 /**
- * Creates and migrates the tables. It retries, because instances that start together create the tables concurrently, and "if not
- * exists" isn't atomic in every database.
+ * Creates and migrates the tables. It retries, because instances that start together create the tables concurrently,
+ * and "if not exists" isn't atomic in every database.
  */
 public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer {
     private static final Logger LOG = LoggerFactory.getLogger(SchemaInitializer.class);
@@ -53,7 +53,7 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
         migrateAndCreate(scripts);
     }
 
-    /** Only after a failure, because the statement needs a privilege even if the schema exists. */
+    /** Called only after a failure, because the statement needs a privilege even if the schema exists. */
     private void createSchema(String schema) {
         try {
             JdbcClient.create(getDataSource())
@@ -64,7 +64,10 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
         }
     }
 
-    /** In this order, because H2 drops the table during a migration, and another instance must not create it then. */
+    /**
+     * Migrates first, because H2 drops the table during a migration. Another instance must not create the table at that
+     * moment.
+     */
     private void migrateAndCreate(Scripts scripts) {
         TableMigrations migrations = new TableMigrations(getDataSource(), tables);
         migrations.migrateLeases();

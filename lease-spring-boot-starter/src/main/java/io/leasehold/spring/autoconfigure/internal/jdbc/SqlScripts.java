@@ -7,7 +7,10 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 
-/** Selects the library's SQL scripts by the server, not by the driver: the drivers of MySQL and MariaDB serve both. */
+/**
+ * Selects Leasehold's SQL scripts by the server's product. The driver is only a fallback, because the drivers of MySQL
+ * and MariaDB work with both servers.
+ */
 final class SqlScripts {
     private SqlScripts() {}
 

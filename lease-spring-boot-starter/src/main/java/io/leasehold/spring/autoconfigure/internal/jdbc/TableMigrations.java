@@ -18,7 +18,10 @@ import org.springframework.jdbc.datasource.init.DatabasePopulatorUtils;
 import org.springframework.jdbc.datasource.init.ScriptException;
 import org.springframework.jdbc.datasource.init.ScriptUtils;
 
-/** Adds what the tables of earlier releases lack. Leaves the application's own tables alone, whatever their names are. */
+/**
+ * Upgrades the tables of earlier releases. Recognizes them by their columns, so that it never alters an application
+ * table of the same name.
+ */
 final class TableMigrations {
     private static final Logger LOG = LoggerFactory.getLogger(TableMigrations.class);
     private static final String SCRIPT = "io/leasehold/jdbc/migrate-1-to-2-@@platform@@.sql";
@@ -36,7 +39,9 @@ final class TableMigrations {
         this.tables = tables;
     }
 
-    /** Adds the columns that release 29346d7 lacks. Reads them first, because an alter statement always locks the table. */
+    /**
+     * Adds the columns that format 1 lacks. Checks for them first, because an alter statement always locks the table.
+     */
     void migrateLeases() {
         Set<String> columns = columns(tables.leases());
         if (columns.containsAll(FORMAT_1) && !columns.containsAll(ADDED)) {

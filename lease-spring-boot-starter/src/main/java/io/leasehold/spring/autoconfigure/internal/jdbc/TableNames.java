@@ -38,7 +38,7 @@ public record TableNames(String leases, String states) {
                 .toList();
     }
 
-    /** One of the library's scripts, with these names in place of the default ones. */
+    /** Returns the script with these table names in place of the default ones. */
     Resource applyTo(Resource script) {
         try {
             String sql = DEFAULT_NAME

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * Creates stores in the cluster of the application's client, or in the cluster that the application runs in. Stores with the same
- * options share a client.
+ * Creates stores in the cluster of the application's client, or in the cluster that the application runs in. Stores
+ * with the same options share a client.
  */
 public final class KubernetesStoreFactory extends ServerStoreFactory {
 
@@ -29,7 +29,10 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
     private final ObjectProvider<KubernetesClient> clients;
     private final Map<KubernetesStores.Options, KubernetesStores> apis = new ConcurrentHashMap<>();
 
-    /** Takes the values of {@code lease.kubernetes.*}, whether {@code lease.leases} has entries, and {@code lease.spread}. */
+    /**
+     * Takes the values of {@code lease.kubernetes.*}, whether {@code lease.leases} has entries, and
+     * {@code lease.spread}.
+     */
     public KubernetesStoreFactory(
             @Nullable String namespace,
             @Nullable String objectName,

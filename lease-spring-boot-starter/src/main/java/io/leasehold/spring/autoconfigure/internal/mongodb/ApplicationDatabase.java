@@ -14,7 +14,7 @@ import org.springframework.util.ReflectionUtils;
 /** Finds the application's database. Spring Data is optional, so only a nested class refers to it. */
 final class ApplicationDatabase {
 
-    /** Those of Spring Boot 4 and 3. */
+    /** The packages of the MongoDB auto-configuration in Spring Boot 4 and 3. */
     private static final List<String> BOOT_PACKAGES =
             List.of("org.springframework.boot.mongodb.autoconfigure.", "org.springframework.boot.autoconfigure.mongo.");
 
@@ -32,7 +32,7 @@ final class ApplicationDatabase {
         return name;
     }
 
-    /** In the order that Spring Boot uses for its own factory. */
+    /** Prefers the database property to the connection string, as Spring Boot does. */
     private static @Nullable String ofSpringBoot(BeanFactory beans) {
         if (bootProperty(beans, "MongoProperties", "getDatabase") instanceof String name) {
             return name;
@@ -42,7 +42,7 @@ final class ApplicationDatabase {
                 : null;
     }
 
-    /** Null if there is no unique bean of that type. */
+    /** Calls a getter of a Spring Boot bean. Returns null if there is no unique bean of that type. */
     private static @Nullable Object bootProperty(BeanFactory beans, String type, String getter) {
         for (String bootPackage : BOOT_PACKAGES) {
             if (isPresent(bootPackage + type)) {

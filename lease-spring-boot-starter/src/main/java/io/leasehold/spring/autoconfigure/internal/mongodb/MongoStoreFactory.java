@@ -16,8 +16,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Creates stores on the application's MongoDB client. It resolves the client when the first store is created. The client outlives
- * the leases, because the context stops them before it destroys any bean.
+ * Creates stores on the application's MongoDB client. It resolves the client when the first store is created. The
+ * client outlives the leases, because the context stops them before it destroys any bean.
  */
 public final class MongoStoreFactory extends ServerStoreFactory {
 
@@ -50,7 +50,7 @@ public final class MongoStoreFactory extends ServerStoreFactory {
         return stores(settings).state(settings.name());
     }
 
-    /** Stores with the same timeout are siblings, which are read in one request. */
+    /** Leases with the same timeout share a {@link MongoStores}, so that one request can read them all. */
     private MongoStores stores(LeaseSettings settings) {
         MongoClient application = client.obtain();
 

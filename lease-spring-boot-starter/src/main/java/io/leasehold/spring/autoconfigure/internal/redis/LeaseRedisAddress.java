@@ -69,9 +69,9 @@ final class LeaseRedisAddress {
     }
 
     /**
-     * The factory's getters return the default address for a configuration that they don't expose. Only the client has the real
-     * address, and it has no getter. That address isn't used instead, because running instances may hold the lease at the
-     * default one.
+     * Fails if the factory reports the default address, but connects elsewhere. Its getters return the default for
+     * configurations that they don't expose. The real address is only in a private field of the client. The lease
+     * doesn't switch to that address, because running instances may hold the lease at the default one.
      */
     private static void requireDefaultAddress(AbstractRedisClient client) {
         DirectFieldAccessor fields = new DirectFieldAccessor(client);

@@ -30,7 +30,7 @@ public final class LettuceFactories {
                         : beans.getBeanProvider(LettuceConnectionFactory.class));
     }
 
-    /** With this property, Spring Boot's factory reports localhost as its address. */
+    /** Rejects a static list of master and replicas, for which Spring Boot's factory reports the address localhost. */
     private static void requireMaster(Environment environment) {
         String nodes = "spring.data.redis.masterreplica.nodes";
         if (Binder.get(environment).bind(nodes, Bindable.listOf(String.class)).isBound()) {

@@ -12,8 +12,9 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 
 /**
- * The client of an application that has none, with only the requests that the store makes. The SDK closes its connections only
- * together with a client, so a context that restarts needs another one.
+ * The client that the store uses if the application has no {@link S3Client} bean. It supports only the store's
+ * requests. Its delegate is replaced when the context restarts, because the SDK can only close connections by closing
+ * the client.
  */
 record OwnS3Client(SuspendableClient<S3Client> clients) implements S3Client {
     @Override

@@ -14,7 +14,7 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
-/** The settings of the client for an application that has none. An empty value counts as not set. */
+/** The settings of {@link OwnS3Client}. An empty value counts as unset. */
 public final class S3ClientSettings {
     private static final Pattern REGION = Pattern.compile("[A-Za-z0-9-]{1,63}");
 
@@ -29,7 +29,10 @@ public final class S3ClientSettings {
         this.pathStyle = pathStyle;
     }
 
-    /** If they were ignored, instances with and without a client bean could use different servers. */
+    /**
+     * Rejects these settings if the application has a client bean. If they were ignored, instances with and without
+     * that bean could use different servers.
+     */
     void requireUnset() {
         List<String> set = new ArrayList<>();
         if (region != null) {
@@ -49,14 +52,14 @@ public final class S3ClientSettings {
         }
     }
 
-    /** The caller closes the client. It has the SDK's default chain of credentials. */
+    /** Creates a client with the SDK's default credentials chain. The caller closes it. */
     S3Client newClient() {
         S3ClientBuilder builder = S3Client.builder().forcePathStyle(pathStyle);
         if (region != null) {
             builder.region(parseRegion(region));
         }
         if (endpoint != null) {
-            // Many other servers reject the checksums that the SDK sends by default.
+            // Many S3-compatible servers reject the checksums that the SDK sends by default.
             builder.endpointOverride(parseEndpoint(endpoint))
                     .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED);
         }

@@ -16,7 +16,10 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.StringUtils;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Creates stores in one bucket. All share a client, and those with the same timeout share a probe of the server. Thread-safe. */
+/**
+ * Creates stores in one bucket. All stores share a client, and stores with the same timeout share a probe of the
+ * server. Thread-safe.
+ */
 public final class S3StoreFactory extends ServerStoreFactory {
 
     private final @Nullable String bucket;
