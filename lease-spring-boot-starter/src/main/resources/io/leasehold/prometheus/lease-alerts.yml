@@ -1,12 +1,12 @@
 # Alerts for every lease, whatever its name. Name this file under rule_files in prometheus.yml.
 #
-# A lease is told apart by its name and, in Kubernetes, by its namespace. If one Prometheus server watches several environments
+# A lease is identified by its name and, in Kubernetes, by its namespace. If one Prometheus server watches several environments
 # in which leases have the same names, add the label of the environment to each "by".
 groups:
   - name: leasehold
     rules:
-      # Every lease of the last day, also if its instances are gone, unless somebody leads or has led recently. The latter is
-      # looked up for each full minute, hence the 60.
+      # Covers every lease seen in the last day, even if its instances are gone. Fires unless an instance leads or has
+      # led recently. Past leaders are sampled once a minute, so the limit has 60 extra seconds.
       - alert: LeaseHasNoLeader
         expr: |
           max by (namespace, name) (max_over_time(lease_ttl_seconds[1d]))
@@ -23,7 +23,7 @@ groups:
           look_at: Whether instances are running. Their logs and their health say why they can't lead.
           action: Start the application, or repair the lease's store. If the application was removed, silence the alert for a day.
 
-      # After a hand-over, Prometheus sees the old leader until it asks that instance again.
+      # After a hand-over, Prometheus sees the old leader until it scrapes that instance again.
       - alert: LeaseHasTwoLeaders
         expr: sum by (namespace, name) (lease_role) > 1
         for: 5m
@@ -65,7 +65,7 @@ groups:
           look_at: If fenced, why another instance took over while this one still worked. If unknown, the state's store.
           action: Nothing if it happened once, because the next leader repeats the work. Otherwise repair what you found.
 
-      # A container that fails after each restart runs at some scrapes. The second case covers those.
+      # The second case covers a container that fails after each restart, but is running at some scrapes.
       - alert: LeaseListenersStopped
         expr: |
           lease_listeners_stopped > 0 and lease_role == 1
@@ -103,7 +103,7 @@ groups:
           look_at: The instance's log, which names the listeners, and a thread dump, which shows what they wait for.
           action: Restart the instance. If the work only takes long, set a longer lease.step-down-timeout.
 
-      # Only if there was more than one instance for most of the last day: one can be enough.
+      # Fires only if several instances ran for most of the last day, because a single instance may be intended.
       - alert: LeaseHasNoStandby
         expr: |
           max by (namespace, name) (lease_standby) == 0

@@ -49,24 +49,24 @@ record LeaseSpec(
         }
         try {
             return LeaseSettings.builder(name)
-                    .holderPrefix(said(Named::holderId, properties.holderId()))
+                    .holderPrefix(effective(Named::holderId, properties.holderId()))
                     .application(environment.getProperty(APPLICATION))
-                    .ttl(said(Named::ttl, properties.ttl()))
-                    .renewInterval(said(Named::renewInterval, properties.renewInterval()))
-                    .drainTimeout(said(Named::drainTimeout, properties.drainTimeout()))
-                    .stepDownTimeout(said(Named::stepDownTimeout, properties.stepDownTimeout()))
+                    .ttl(effective(Named::ttl, properties.ttl()))
+                    .renewInterval(effective(Named::renewInterval, properties.renewInterval()))
+                    .drainTimeout(effective(Named::drainTimeout, properties.drainTimeout()))
+                    .stepDownTimeout(effective(Named::stepDownTimeout, properties.stepDownTimeout()))
                     .retryDelay(retryDelay())
-                    .maxClockSkew(said(Named::maxClockSkew, properties.maxClockSkew()))
+                    .maxClockSkew(effective(Named::maxClockSkew, properties.maxClockSkew()))
                     .build();
         } catch (LeaseConfigurationException e) {
-            throw broken(e, environment);
+            throw invalidProperty(e, environment);
         }
     }
 
     /** The ids and bean names of the containers that follow the lease. */
     List<String> listeners() {
         List<String> names =
-                new ArrayList<>(Objects.requireNonNullElse(said(Named::listeners, properties.listeners()), List.of()));
+                new ArrayList<>(Objects.requireNonNullElse(effective(Named::listeners, properties.listeners()), List.of()));
         String role = integrationRole();
         if (role != null) {
             names.add(ListenerNames.IF_AVAILABLE + ListenerNames.ROLE + role);
@@ -82,8 +82,8 @@ record LeaseSpec(
 
     private @Nullable Duration retryDelay() {
         return usesVerifyDelay()
-                ? said(Named::verifyDelay, properties.verifyDelay())
-                : said(Named::retryDelay, properties.retryDelay());
+                ? effective(Named::verifyDelay, properties.verifyDelay())
+                : effective(Named::retryDelay, properties.retryDelay());
     }
 
     /** A named lease's own value wins over an inherited one. On the same level, retry-delay wins. */
@@ -95,10 +95,10 @@ record LeaseSpec(
     }
 
     int startAttempts() {
-        int attempts = Objects.requireNonNullElse(said(Named::startAttempts, properties.startAttempts()), 1);
+        int attempts = Objects.requireNonNullElse(effective(Named::startAttempts, properties.startAttempts()), 1);
         if (attempts < 1) {
             String property =
-                    own != null && own.startAttempts() != null ? own("start-attempts") : "lease.start-attempts";
+                    own != null && own.startAttempts() != null ? ownKey("start-attempts") : "lease.start-attempts";
             throw new LeaseConfigurationException(
                     "The property " + property + " is " + attempts
                             + ", and a listener has to be started at least once.",
@@ -108,14 +108,14 @@ record LeaseSpec(
     }
 
     ListenerStopPolicy onListenerStop() {
-        return Objects.requireNonNull(said(Named::onListenerStop, properties.onListenerStop()));
+        return Objects.requireNonNull(effective(Named::onListenerStop, properties.onListenerStop()));
     }
 
     Duration silenceTimeout(Environment environment) {
-        Duration timeout = Objects.requireNonNull(said(Named::silenceTimeout, properties.silenceTimeout()));
+        Duration timeout = Objects.requireNonNull(effective(Named::silenceTimeout, properties.silenceTimeout()));
         if (!timeout.isZero()
                 && (timeout.compareTo(Duration.ofMillis(100)) < 0 || timeout.compareTo(Duration.ofDays(365)) > 0)) {
-            throw broken(
+            throw invalidProperty(
                     LeaseConfigurationException.ofSetting(
                             "silence-timeout",
                             timeout.toString(),
@@ -133,21 +133,21 @@ record LeaseSpec(
     /** Applies the properties that only partitions have. */
     void configure(Partitions partitions, Environment environment) {
         try {
-            partitions.reportStuckAfter(Objects.requireNonNull(said(Named::stuckAfter, properties.stuckAfter())));
+            partitions.reportStuckAfter(Objects.requireNonNull(effective(Named::stuckAfter, properties.stuckAfter())));
         } catch (LeaseConfigurationException e) {
-            throw broken(e, environment);
+            throw invalidProperty(e, environment);
         }
-        if (Boolean.FALSE.equals(said(Named::partitionRecords, properties.partitionRecords()))) {
+        if (Boolean.FALSE.equals(effective(Named::partitionRecords, properties.partitionRecords()))) {
             partitions.postponeRecords();
         }
     }
 
     /** Returns the full key of a setting of this named lease. */
-    String own(String setting) {
+    String ownKey(String setting) {
         return "lease.leases." + name + "." + setting;
     }
 
-    private <T> @Nullable T said(Function<Named, @Nullable T> ownValue, @Nullable T shared) {
+    private <T> @Nullable T effective(Function<Named, @Nullable T> ownValue, @Nullable T shared) {
         T value = own == null ? null : ownValue.apply(own);
         return value == null ? shared : value;
     }
@@ -160,7 +160,7 @@ record LeaseSpec(
     }
 
     /** Adds the property's key and its original value to a validation error. */
-    private LeaseConfigurationException broken(LeaseConfigurationException e, Environment environment) {
+    private LeaseConfigurationException invalidProperty(LeaseConfigurationException e, Environment environment) {
         String setting = Objects.requireNonNull(e.setting());
         if (setting.equals("name")) {
             return new LeaseConfigurationException(
@@ -171,9 +171,9 @@ record LeaseSpec(
         }
         String property = setting.equals("application") ? APPLICATION : "lease." + setting;
         String written = environment.getProperty(property);
-        String ownWritten = own == null ? null : environment.getProperty(own(setting));
+        String ownWritten = own == null ? null : environment.getProperty(ownKey(setting));
         if (ownWritten != null) {
-            property = own(setting);
+            property = ownKey(setting);
             written = ownWritten;
         }
         String asWritten = written == null ? " is not set, and its default" : ", set to '" + written + "',";

@@ -40,7 +40,7 @@ final class Leases {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
     /** The suffix of the first member lease's name. */
-    private static final String FIRST = "-0";
+    private static final String FIRST_SUFFIX = "-0";
 
     private final LeaseProperties properties;
     private final LeaseStores stores;
@@ -60,7 +60,7 @@ final class Leases {
      * The unused parameter makes Spring create the lease store first. The state may be in that store's directory, or
      * use its connection.
      */
-    StateStore stateStore(String name, LeaseStore made) {
+    StateStore stateStore(String name, LeaseStore createdFirst) {
         return stores.stateStore(settings(name));
     }
 
@@ -100,13 +100,13 @@ final class Leases {
     }
 
     LeaseStore firstLeaseStore(String name) {
-        requireOwnName(name);
-        return stores.leaseStore(settings(name).named(name + FIRST));
+        requireNoMemberNameClash(name);
+        return stores.leaseStore(settings(name).named(name + FIRST_SUFFIX));
     }
 
     /** The unused parameter makes Spring create the lease store first, as in {@link #stateStore}. */
-    StateStore firstStateStore(String name, LeaseStore made) {
-        return stores.stateStore(settings(name).named(name + FIRST));
+    StateStore firstStateStore(String name, LeaseStore createdFirst) {
+        return stores.stateStore(settings(name).named(name + FIRST_SUFFIX));
     }
 
     Partitions partitions(String name, LeaseStore firstLease, StateStore firstState) {
@@ -139,8 +139,8 @@ final class Leases {
                             + "' is the one that lease.spread uses for its own leases.",
                     "Rename one of them.");
         }
-        requireOwnName(settings.name());
-        Partitions.Stores first = stores(settings.named(settings.name() + FIRST));
+        requireNoMemberNameClash(settings.name());
+        Partitions.Stores first = stores(settings.named(settings.name() + FIRST_SUFFIX));
         Partitions.Handler handler = shared.size() == 1 ? new Partitions.Handler() {} : new LeaseSpread(shared);
         Partitions partitions = partitions(settings, shared.size(), first, handler);
         partitions.useAsHint();
@@ -174,14 +174,14 @@ final class Leases {
 
     private Partitions partitions(
             LeaseSettings shared, int count, Partitions.Stores first, Partitions.Handler handler) {
-        Supplier<Partitions.Stores> firstStores = firstStores(shared.named(shared.name() + FIRST), first);
+        Supplier<Partitions.Stores> firstStores = firstStores(shared.named(shared.name() + FIRST_SUFFIX), first);
         Partitions partitions = new Partitions(
                 shared,
                 count,
                 properties.weight(),
                 settings -> {
                     Partitions.Stores own =
-                            settings.name().equals(shared.name() + FIRST) ? firstStores.get() : furtherStores(settings);
+                            settings.name().equals(shared.name() + FIRST_SUFFIX) ? firstStores.get() : furtherStores(settings);
                     return properties.store() == Store.NONE
                             ? new Partitions.Stores(
                                     new SingleInstanceStore(own.lease(), own.state(), LeaseRuntime.of(context)),
@@ -245,7 +245,7 @@ final class Leases {
         }
     }
 
-    private void requireOwnName(String partitioned) {
+    private void requireNoMemberNameClash(String partitioned) {
         for (String other : properties.leases().keySet()) {
             if (other.startsWith(partitioned + "-")
                     && other.substring(partitioned.length() + 1).matches("[0-9]+")) {

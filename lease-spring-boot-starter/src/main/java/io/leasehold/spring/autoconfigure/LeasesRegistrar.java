@@ -91,18 +91,18 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
         }
 
         void register() {
-            RuntimeBeanReference lease = own(LeaderLease.class);
+            RuntimeBeanReference lease = applicationBean(LeaderLease.class);
             if (lease == null) {
                 lease = registerLease();
             }
-            if (own(LeaderLifecycle.class) == null) {
+            if (applicationBean(LeaderLifecycle.class) == null) {
                 define(LeaderLifecycle.class, "lifecycle", key(), lease);
             }
         }
 
         /** Only the stores of the first member lease are beans. They are checked at startup. */
         void registerPartitions(String lease) {
-            RuntimeBeanReference partitions = own(Partitions.class);
+            RuntimeBeanReference partitions = applicationBean(Partitions.class);
             if (partitions == null) {
                 RuntimeBeanReference leases = define(LeaseStore.class, "firstLeaseStore", lease);
                 RuntimeBeanReference states = define(StateStore.class, "firstStateStore", lease, leases);
@@ -112,11 +112,11 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
         }
 
         private RuntimeBeanReference registerLease() {
-            if (name == null && own(LeaseSettings.class) == null) {
+            if (name == null && applicationBean(LeaseSettings.class) == null) {
                 define(LeaseSettings.class, "settings", key());
             }
-            RuntimeBeanReference leases = own(LeaseStore.class);
-            RuntimeBeanReference states = own(StateStore.class);
+            RuntimeBeanReference leases = applicationBean(LeaseStore.class);
+            RuntimeBeanReference states = applicationBean(StateStore.class);
             boolean keepsState = states != null || keepsState(leases != null);
             if (leases == null) {
                 leases = define(LeaseStore.class, "leaseStore", key());
@@ -128,14 +128,14 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
                 states = define(StateStore.class, "stateStore", key(), leases);
             }
             RuntimeBeanReference lease = define(LeaderLease.class, "lease", key(), leases, states);
-            if (own(LeaderState.class) == null) {
+            if (applicationBean(LeaderState.class) == null) {
                 define(LeaderState.class, "state", lease);
             }
             return lease;
         }
 
         /** Refers to the application's bean of that type, or to the primary one of several. Null if there is none. */
-        private @Nullable RuntimeBeanReference own(Class<?> type) {
+        private @Nullable RuntimeBeanReference applicationBean(Class<?> type) {
             List<String> found = Stream.of(beans.getBeanNamesForType(type, true, false))
                     .filter(bean -> only || BeanFactoryAnnotationUtils.isQualifierMatch(key()::equals, bean, beans))
                     .toList();

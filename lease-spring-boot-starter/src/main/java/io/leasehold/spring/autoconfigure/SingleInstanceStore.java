@@ -36,11 +36,11 @@ final class SingleInstanceStore implements LeaseStore {
     public synchronized LeaseSnapshot read() throws LeaseStoreException {
         if (own != null) {
             LeaseRecord record = own.record();
-            boolean over = record == null || record.expiresAt().isBefore(runtime.now());
-            return over ? free(own.leaseId(), own.epoch()) : own;
+            boolean expired = record == null || record.expiresAt().isBefore(runtime.now());
+            return expired ? free(own.leaseId(), own.epoch()) : own;
         }
         LeaseSnapshot found = configured.read();
-        requireNobodyLeads(found.record());
+        requireNoLiveLeader(found.record());
         StateHead head = states == null ? StateHead.NONE : states.head();
         // An in-memory lease store loses its id at a restart, so take the id from the state.
         String id = configured.location().startsWith("memory:") && head.leaseId() != null
@@ -50,7 +50,7 @@ final class SingleInstanceStore implements LeaseStore {
         return epoch == 0 ? LeaseSnapshot.empty(id) : free(id, epoch);
     }
 
-    private void requireNobodyLeads(@Nullable LeaseRecord record) throws LeaseStoreException {
+    private void requireNoLiveLeader(@Nullable LeaseRecord record) throws LeaseStoreException {
         if (record != null && !record.released() && record.expiresAt().isAfter(runtime.now())) {
             throw new LeaseStoreException("lease.store is none, but " + record.holder()
                     + " leads by the lease at " + configured.location()

@@ -18,7 +18,7 @@ import org.springframework.util.ClassUtils;
  */
 final class StoreAdvice {
     /** A requirement of a store that the application doesn't meet. */
-    private record Lack(String requirement, String remedy) {}
+    private record Missing(String requirement, String remedy) {}
 
     private static final String DATA_SOURCE = "a DataSource bean";
     private static final String LETTUCE_BEAN = "a bean that is declared as LettuceConnectionFactory";
@@ -39,7 +39,7 @@ final class StoreAdvice {
                 new StringBuilder("Add the lines of one store to application.properties, the same for all instances.");
         List<String> others = new ArrayList<>();
         for (Store store : SERVERS) {
-            if (lack(store) == null
+            if (missingFor(store) == null
                     && (store != Store.MONGODB || !beansOf(MONGO_CLIENT).isEmpty())) {
                 action.append("\n\n").append(lines(store));
             } else {
@@ -82,9 +82,9 @@ final class StoreAdvice {
 
     /** Explains why a store on a server has no factory. */
     LeaseConfigurationException unavailable(String property, Store store) {
-        Lack lack = lack(store);
-        if (lack == null) {
-            lack = new Lack(
+        Missing missing = missingFor(store);
+        if (missing == null) {
+            missing = new Missing(
                     "Leasehold's auto-configuration for that store. It wasn't applied, although the application has what"
                             + " the store needs",
                     "Check that the auto-configuration isn't excluded, and that lease.store had this value during"
@@ -92,18 +92,18 @@ final class StoreAdvice {
                             + " connection, order it before Leasehold's.");
         }
         return new LeaseConfigurationException(
-                property + " is '" + key(store) + "', which requires " + lack.requirement() + ".",
-                lack.remedy() + " Or set " + property + " to another store.");
+                property + " is '" + key(store) + "', which requires " + missing.requirement() + ".",
+                missing.remedy() + " Or set " + property + " to another store.");
     }
 
-    private @Nullable Lack lack(Store store) {
+    private @Nullable Missing missingFor(Store store) {
         return switch (store) {
-            case JDBC -> lackOfJdbc();
-            case REDIS -> lackOfRedis();
+            case JDBC -> missingForJdbc();
+            case REDIS -> missingForRedis();
             case MONGODB ->
                 isPresent(MONGO_CLIENT)
                         ? null
-                        : new Lack(
+                        : new Missing(
                                 "MongoDB's synchronous driver and a " + MONGO_CLIENT
                                         + " bean. A reactive client can't be used",
                                 "Add spring-boot-starter-mongodb (on Spring Boot 3.5, spring-boot-starter-data-mongodb)."
@@ -114,21 +114,21 @@ final class StoreAdvice {
         };
     }
 
-    private @Nullable Lack library(String type, String coordinates) {
-        return isPresent(type) ? null : new Lack("the library " + coordinates, "Add it.");
+    private @Nullable Missing library(String type, String coordinates) {
+        return isPresent(type) ? null : new Missing("the library " + coordinates, "Add it.");
     }
 
-    private @Nullable Lack lackOfJdbc() {
+    private @Nullable Missing missingForJdbc() {
         boolean hasStarter = isPresent("org.springframework.boot.jdbc.DataSourceBuilder")
                 && isPresent("org.springframework.jdbc.core.JdbcTemplate");
         String addStarter = "Add spring-boot-starter-jdbc and your database's JDBC driver.";
         if (!beansOf(DataSource.class.getName()).isEmpty()) {
             return isPresent("org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization")
                     ? null
-                    : new Lack("the module spring-boot-sql beside the DataSource", "Add spring-boot-starter-jdbc.");
+                    : new Missing("the module spring-boot-sql beside the DataSource", "Add spring-boot-starter-jdbc.");
         }
         if (!beansOf("io.r2dbc.spi.ConnectionFactory").isEmpty()) {
-            return new Lack(
+            return new Missing(
                     DATA_SOURCE + ". Spring Boot creates none, because the application has an R2DBC ConnectionFactory",
                     (hasStarter ? "" : addStarter + " ")
                             + "Define a small DataSource for the lease with @Bean(defaultCandidate = false), as the section"
@@ -137,28 +137,28 @@ final class StoreAdvice {
                             + " fenced.");
         }
         if (!hasStarter) {
-            return new Lack(DATA_SOURCE, addStarter + " Then set spring.datasource.url.");
+            return new Missing(DATA_SOURCE, addStarter + " Then set spring.datasource.url.");
         }
         if (ConditionEvaluationReport.get(beans).getExclusions().stream()
                 .anyMatch(name -> name.endsWith(".DataSourceAutoConfiguration"))) {
-            return new Lack(
+            return new Missing(
                     DATA_SOURCE + ". Spring Boot creates none, because DataSourceAutoConfiguration is excluded",
                     "Remove the exclusion, or define the bean.");
         }
-        return new Lack(
+        return new Missing(
                 DATA_SOURCE + ". Spring Boot's JDBC support is on the class path, but has created none",
                 "Check that there is a connection pool such as com.zaxxer:HikariCP, and that this context includes"
                         + " DataSourceAutoConfiguration. A test slice may leave it out.");
     }
 
-    private @Nullable Lack lackOfRedis() {
+    private @Nullable Missing missingForRedis() {
         boolean hasLettuce = isPresent("io.lettuce.core.RedisClient");
         List<String> factories = beansOf("org.springframework.data.redis.connection.RedisConnectionFactory");
         if (hasLettuce && factories.stream().anyMatch(this::isDeclaredAsLettuce)) {
             return null;
         }
         if (!factories.isEmpty()) {
-            return new Lack(
+            return new Missing(
                     LETTUCE_BEAN + ". The connection factories " + factories + " have another type",
                     (hasLettuce
                                     ? "If one of them uses Lettuce, change the return type of its @Bean method."
@@ -167,11 +167,11 @@ final class StoreAdvice {
                             + " LettuceConnectionFactory for the lease with @Bean(defaultCandidate = false).");
         }
         return hasLettuce && isPresent(LETTUCE)
-                ? new Lack(
+                ? new Missing(
                         LETTUCE_BEAN + ". The libraries are on the class path, but there is no connection factory",
                         "Check that spring-boot-starter-data-redis is a dependency, and that this context includes its"
                                 + " auto-configuration.")
-                : new Lack(LETTUCE_BEAN, "Add spring-boot-starter-data-redis, with its Lettuce.");
+                : new Missing(LETTUCE_BEAN, "Add spring-boot-starter-data-redis, with its Lettuce.");
     }
 
     /** Checks the bean's declared type, because the auto-configuration's condition can't see its runtime type. */

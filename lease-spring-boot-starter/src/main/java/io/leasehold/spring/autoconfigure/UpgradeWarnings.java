@@ -96,7 +96,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
     private void checkRole(LeaderLifecycle lease, Set<String> everywhere) {
         String name = lease.lease().settings().name();
         LeaseSpec spec = new LeaseSpec(properties, name, properties.leases().get(name));
-        String prefix = spec.own() == null ? "lease." : spec.own("");
+        String prefix = spec.own() == null ? "lease." : spec.ownKey("");
         String role = spec.integrationRole();
         if (role == null) {
             if (everywhere.contains(ListenerNames.ROLE + name)) {

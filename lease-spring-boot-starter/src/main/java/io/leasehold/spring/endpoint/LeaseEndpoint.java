@@ -43,7 +43,7 @@ final class LeaseEndpoint {
             Set.of("rest", "file"), new Selectors("name"), true, Long.MAX_VALUE, 16 * 1024, "Post only the field rest");
 
     /** How long a request waits for the next leader. */
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
+    private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(30);
 
     /** The media types of the page's files, by extension. */
     private static final Map<String, String> PAGE_FILES =
@@ -139,10 +139,10 @@ final class LeaseEndpoint {
     }
 
     static String awaitSuccessor(LeaderLease lease, long epoch) {
-        Waits.pollWhile(() -> successor(lease, epoch) == null, LONGEST_WAIT);
+        Waits.pollWhile(() -> successor(lease, epoch) == null, SUCCESSOR_TIMEOUT);
         Leader next = successor(lease, epoch);
         return next == null
-                ? "Epoch " + epoch + " ends, but nobody has taken over within " + LONGEST_WAIT.toSeconds() + " s"
+                ? "Epoch " + epoch + " ends, but nobody has taken over within " + SUCCESSOR_TIMEOUT.toSeconds() + " s"
                 : "Epoch " + epoch + " has ended, and " + next.holder() + " leads with epoch " + next.epoch();
     }
 

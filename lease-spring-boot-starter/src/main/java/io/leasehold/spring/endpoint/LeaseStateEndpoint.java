@@ -96,7 +96,7 @@ final class LeaseStateEndpoint {
                 .map(LeaderLifecycle::lease)
                 .collect(Collectors.toMap(
                         lease -> lease.settings().name(),
-                        lease -> ask(lease, state -> new State(state.epoch(), new TreeMap<>(state.entries())))
+                        lease -> readState(lease, state -> new State(state.epoch(), new TreeMap<>(state.entries())))
                                 .getBody()));
     }
 
@@ -104,7 +104,7 @@ final class LeaseStateEndpoint {
     @ReadOperation
     WebEndpointResponse<?> read(@Selector String nameOfTheLease) {
         LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
-        return lease == null ? withoutLeader(nameOfTheLease) : ask(lease, state -> new TreeMap<>(state.entries()));
+        return lease == null ? withoutLeader(nameOfTheLease) : readState(lease, state -> new TreeMap<>(state.entries()));
     }
 
     /** Replaces all entries, which ends the term. Waits for the next leader, and returns the new entries. */
@@ -209,9 +209,9 @@ final class LeaseStateEndpoint {
                         "The lease " + name + " has partitions. Add the number of one to the path");
     }
 
-    private static WebEndpointResponse<?> ask(LeaderLease lease, Function<LeaderState, ?> question) {
+    private static WebEndpointResponse<?> readState(LeaderLease lease, Function<LeaderState, ?> reader) {
         try {
-            return new WebEndpointResponse<>(question.apply(lease.state()));
+            return new WebEndpointResponse<>(reader.apply(lease.state()));
         } catch (NotHolderException | StateFenceException e) {
             return Answer.notLeading(lease);
         } catch (StateStoreException | IllegalStateException | IllegalArgumentException e) {

@@ -25,7 +25,7 @@ import tools.jackson.core.TokenStreamLocation;
  * @param remedy the advice in the error for a body that is too large
  */
 record RequestRules(
-        Set<String> parameters, Selectors selectors, boolean allowsNull, long mostFields, int limit, String remedy) {
+        Set<String> parameters, Selectors selectors, boolean allowsNull, long maxFields, int limit, String remedy) {
 
     /** @param bytes negative if the length isn't known */
     void checkLength(long bytes) throws RefusedRequestException {
@@ -79,8 +79,8 @@ record RequestRules(
         Map<String, @Nullable String> fields = new LinkedHashMap<>();
         for (String key = parser.nextName(); key != null; key = parser.nextName()) {
             fields.put(selectors.escape(key), value(key, parser));
-            if (fields.size() > mostFields) {
-                throw RefusedRequestException.tooLarge("The body has more than " + mostFields
+            if (fields.size() > maxFields) {
+                throw RefusedRequestException.tooLarge("The body has more than " + maxFields
                         + " entries, which is too many for the heap. Post fewer entries, or enlarge the heap");
             }
         }

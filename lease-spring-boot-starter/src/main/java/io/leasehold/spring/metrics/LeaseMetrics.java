@@ -209,7 +209,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                         tags,
                         () -> lease.counts().surrendered().getOrDefault(reason, 0L));
             }
-            forget("lease.handover", name);
+            removeEarlier("lease.handover", name);
             meters.add(FunctionTimer.builder(
                             "lease.handover",
                             lease,
@@ -260,7 +260,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         }
 
         private void gauge(String meter, String description, @Nullable String unit, Supplier<Number> value) {
-            forget(meter, name);
+            removeEarlier(meter, name);
             meters.add(Gauge.builder(meter, value)
                     .description(description)
                     .baseUnit(unit)
@@ -270,7 +270,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
 
         /** The registry references a counter's source weakly. The gauges keep that source reachable. */
         final void counter(String meter, String description, Tags tags, Supplier<Number> value) {
-            forget(meter, tags);
+            removeEarlier(meter, tags);
             meters.add(FunctionCounter.builder(meter, source, s -> value.get().doubleValue())
                     .description(description)
                     .tags(tags)
@@ -278,7 +278,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         }
 
         /** Removes an existing meter. The registry would otherwise keep it, still bound to an earlier lease. */
-        final void forget(String meter, Tags tags) {
+        final void removeEarlier(String meter, Tags tags) {
             registry.removeByPreFilterId(new Meter.Id(meter, tags, null, null, Meter.Type.OTHER));
         }
     }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * demand, so this class refreshes them periodically until it is closed. Thread-safe.
  */
 final class ProblemGauges implements AutoCloseable {
-    private static final int MOST = 20;
+    private static final int MAX_GAUGES = 20;
     private static final Logger LOG = LoggerFactory.getLogger(ProblemGauges.class);
 
     /** @param rank the problem's index among the problems of the same kind */
@@ -64,7 +64,7 @@ final class ProblemGauges implements AutoCloseable {
         }
         return ranked.stream()
                 .sorted(Comparator.comparingInt(Ranked::rank))
-                .limit(MOST)
+                .limit(MAX_GAUGES)
                 .<MultiGauge.Row<?>>map(each -> MultiGauge.Row.of(tags(each.problem()), 1))
                 .toList();
     }

@@ -33,9 +33,9 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  */
 public final class TestLease {
     private static final String OTHER = "another";
-    private static final Duration FOR_EVER = Duration.ofDays(365);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final long LOOK_AGAIN_MS = 5;
+    private static final Duration OTHER_TTL = Duration.ofDays(365);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final long POLL_INTERVAL_MS = 5;
 
     private final Supplier<LeaderLifecycle> application;
     private final LeaseStore leases = MemoryStores.lease();
@@ -46,7 +46,7 @@ public final class TestLease {
     /** The lifecycle is resolved lazily, because it depends on the stores of this object. */
     TestLease(Supplier<LeaderLifecycle> application) {
         this.application = application;
-        takeAway();
+        claimForOther();
     }
 
     /**
@@ -57,14 +57,14 @@ public final class TestLease {
      */
     public LeaderLease grant() {
         frozen = false;
-        LeaseSnapshot found = look();
+        LeaseSnapshot found = readLease();
         LeaseRecord record = Objects.requireNonNull(found.record());
         if (record.holder().equals(OTHER)) {
             write(found, record.released(record.sequence() + 1));
         }
-        LeaderLifecycle led = application.get();
-        await("lead", () -> led.lease().isHeld() && led.listeners().stage() == Stage.STARTED);
-        return led.lease();
+        LeaderLifecycle lifecycle = application.get();
+        await("lead", () -> lifecycle.lease().isHeld() && lifecycle.listeners().stage() == Stage.STARTED);
+        return lifecycle.lease();
     }
 
     /**
@@ -76,9 +76,9 @@ public final class TestLease {
      */
     public void revoke() {
         frozen = false;
-        takeAway();
-        LeaderLifecycle led = application.get();
-        await("stop", () -> !led.lease().isHeld() && led.listeners().stage() == Stage.HELD_BACK);
+        claimForOther();
+        LeaderLifecycle lifecycle = application.get();
+        await("stop", () -> !lifecycle.lease().isHeld() && lifecycle.listeners().stage() == Stage.HELD_BACK);
     }
 
     /** Makes the application a standby, and removes its checkpoints. */
@@ -88,7 +88,7 @@ public final class TestLease {
         if (!lease.status().resting().isZero()) {
             lease.rest(Duration.ZERO);
         }
-        LeaseSnapshot found = look();
+        LeaseSnapshot found = readLease();
         states.open(found.epoch(), OTHER, Objects.requireNonNull(found.leaseId()))
                 .write(Map.of());
     }
@@ -116,7 +116,7 @@ public final class TestLease {
      */
     public void fence() {
         Optional<Lease> term = application.get().lease().current();
-        LeaseSnapshot found = look();
+        LeaseSnapshot found = readLease();
         long epoch = Math.max(found.epoch(), states.head().epoch()) + 1;
         states.open(epoch, OTHER, Objects.requireNonNull(found.leaseId()));
         term.ifPresent(this::end);
@@ -133,7 +133,7 @@ public final class TestLease {
             });
         } else {
             frozen = false;
-            takeAway();
+            claimForOther();
         }
         await("end its term", () -> !fenced.isHeld());
     }
@@ -154,21 +154,21 @@ public final class TestLease {
         return states;
     }
 
-    private void takeAway() {
+    private void claimForOther() {
         WriteOutcome outcome;
         do {
-            LeaseSnapshot found = look();
+            LeaseSnapshot found = readLease();
             long epoch = Math.max(found.epoch(), states.head().epoch()) + 1;
             LeaseRecord claim = new LeaseRecord(
-                    OTHER, "claim-" + epoch, epoch, 0, FOR_EVER, Instant.now().plus(FOR_EVER), false);
+                    OTHER, "claim-" + epoch, epoch, 0, OTHER_TTL, Instant.now().plus(OTHER_TTL), false);
             outcome = write(found, claim);
             if (outcome == WriteOutcome.CONFIRMED) {
-                write(look(), claim.renewed(1, FOR_EVER, claim.expiresAt()));
+                write(readLease(), claim.renewed(1, OTHER_TTL, claim.expiresAt()));
             }
         } while (outcome != WriteOutcome.CONFIRMED);
     }
 
-    private LeaseSnapshot look() {
+    private LeaseSnapshot readLease() {
         try {
             return leases.read();
         } catch (LeaseStoreException e) {
@@ -187,13 +187,13 @@ public final class TestLease {
     private void await(String what, BooleanSupplier condition) {
         long begunNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - begunNs > PATIENCE.toNanos()) {
-                LeaderLifecycle led = application.get();
+            if (System.nanoTime() - begunNs > TIMEOUT.toNanos()) {
+                LeaderLifecycle lifecycle = application.get();
                 throw new IllegalStateException(
-                        "The application does not " + what + ": " + led.lease().status() + ", " + led.listeners());
+                        "The application does not " + what + ": " + lifecycle.lease().status() + ", " + lifecycle.listeners());
             }
             try {
-                Thread.sleep(LOOK_AGAIN_MS);
+                Thread.sleep(POLL_INTERVAL_MS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("Interrupted before the application could " + what, e);

@@ -84,14 +84,14 @@ public final class TestLeases implements LeaseStores {
     public LeaseStore leaseStore(LeaseSettings settings) {
         return isPartitioned(settings)
                 ? MemoryStores.lease()
-                : made(settings.name()).leaseStore();
+                : getOrCreate(settings.name()).leaseStore();
     }
 
     @Override
     public StateStore stateStore(LeaseSettings settings) {
         return isPartitioned(settings)
                 ? MemoryStores.state()
-                : made(settings.name()).stateStore();
+                : getOrCreate(settings.name()).stateStore();
     }
 
     /**
@@ -104,7 +104,7 @@ public final class TestLeases implements LeaseStores {
         return dash > 0 && beans.containsBean("leasehold." + name.substring(0, dash) + ".partitionsLifecycle");
     }
 
-    private TestLease made(String name) {
+    private TestLease getOrCreate(String name) {
         return leases.computeIfAbsent(name, unused -> new TestLease(() -> lifecycle(name)));
     }
 

@@ -3,11 +3,11 @@ const json = location.pathname.replace(/\/ui\/?$/, '');
 const colours = ['#2c6a93', '#a5552a', '#3f7449', '#7c5494', '#82691c', '#54647f'];
 const holders = new Map();
 const main = document.querySelector('main');
-const silence = document.querySelector('[role=alert]');
-const told = document.querySelector('[role=status]');
-let answered = null;
+const errorBanner = document.querySelector('[role=alert]');
+const announcement = document.querySelector('[role=status]');
+let lastResponseAt = null;
 
-/** An element with texts and elements in it. Nothing that was read is ever taken for HTML. */
+/** Creates an element with the given children. Strings become text nodes, and are never parsed as HTML. */
 function el(tag, className, ...content) {
   const element = document.createElement(tag);
   element.className = className;
@@ -15,11 +15,11 @@ function el(tag, className, ...content) {
   return element;
 }
 
-/** An id without the part that is new for each start. */
+/** Removes the random suffix from a holder id. */
 const short = holder => holder.replace(/-[0-9a-f]{12}$/, '');
 
-/** An element in the colour of an instance. */
-function of(holder, element) {
+/** Gives an element the colour of an instance. */
+function coloured(holder, element) {
   const name = short(holder);
   if (!holders.has(name)) holders.set(name, colours[holders.size % colours.length]);
   element.style.setProperty('--holder', holders.get(name));
@@ -45,7 +45,7 @@ function headline({name, leader}, now) {
   if (!leader) return [el('h2', 'bad', 'Nobody leads ', el('b', '', name))];
   const since = leader.since ? `, for ${time(now - Date.parse(leader.since))}` : '';
   return [
-    el('h2', '', name, ' is led by ', of(leader.holder, el('b', '', short(leader.holder)))),
+    el('h2', '', name, ' is led by ', coloured(leader.holder, el('b', '', short(leader.holder)))),
     el('p', 'since', `epoch ${leader.epoch}${since}`)
   ];
 }
@@ -83,19 +83,19 @@ function renewals({unconfirmedRenewals, unconfirmedStreak}) {
   return fact('Unconfirmed renewals', String(unconfirmedRenewals), `By this instance, since its start${streak}`, unconfirmedRenewals);
 }
 
-/** Who could take over, if the instances know each other. */
+/** Lists the standbys. They are known only with lease.spread. */
 function others({instances}) {
   if (!instances) return [];
-  const others = Object.entries(instances).filter(([, stands]) => stands !== 'leads');
+  const others = Object.entries(instances).filter(([, readiness]) => readiness !== 'leads');
   if (!others.length) return [el('p', 'others bad', 'No other instance could take over')];
-  const list = el('ul', 'others', ...others.map(([holder, stands]) => el('li', '',
-    of(holder, el('span', 'who', short(holder))), ' ',
-    el('span', {ready: 'good', rests: ''}[stands] ?? 'bad', stands === 'ready' ? 'is ready to take over' : stands))));
+  const list = el('ul', 'others', ...others.map(([holder, readiness]) => el('li', '',
+    coloured(holder, el('span', 'who', short(holder))), ' ',
+    el('span', {ready: 'good', rests: ''}[readiness] ?? 'bad', readiness === 'ready' ? 'is ready to take over' : readiness))));
   list.ariaLabel = 'Other instances';
   return [list];
 }
 
-/** The terms from the first to the last, as wide as they are long, with the times when nobody led. */
+/** Draws a timeline of the terms, with gaps where no instance led. */
 function strip(terms, now) {
   const strip = el('div', 'strip');
   strip.ariaHidden = 'true';
@@ -112,14 +112,14 @@ function strip(terms, now) {
       add(gap, before, begun);
     }
     const part = el('span', '', el('b', '', short(term.holder), el('small', '', `epoch ${term.epoch}`)));
-    add(of(term.holder, part), begun, term.ended ? Date.parse(term.ended) : now);
+    add(coloured(term.holder, part), begun, term.ended ? Date.parse(term.ended) : now);
   });
   return strip;
 }
 
 function terms(terms, now) {
   return el('ol', 'terms', ...terms.toReversed().map(({holder, epoch, begun, ended, reason}) => el('li', '',
-    of(holder, el('span', 'who', short(holder))),
+    coloured(holder, el('span', 'who', short(holder))),
     el('span', '', `epoch ${epoch}`),
     el('span', '', `${ended ? '' : 'for '}${time((ended ? Date.parse(ended) : now) - Date.parse(begun))}`),
     el('span', '', `from ${clock(begun)}`),
@@ -165,7 +165,7 @@ function streams(streams) {
   const rows = streams.map(({name, readings, handled, reconnects, failures, forgottenPositions, silenceSeconds, failure}) => [
     name,
     cell(failure ? 'Fails' : silenceSeconds == null ? 'Not here' : readings ? 'Reads' : 'Reconnects', failure,
-      readings > 1 ? some(readings, 'reading') : ''),
+      readings > 1 ? plural(readings, 'reading') : ''),
     cell(silenceSeconds == null ? '–' : time(silenceSeconds * 1000)),
     cell(handled),
     cell(reconnects),
@@ -192,7 +192,7 @@ function article(lease, now) {
     el('p', 'place', `Kept in ${lease.location}`));
 }
 
-const some = (count, what) => `${count} ${what}${count === 1 ? '' : 's'}`;
+const plural = (count, what) => `${count} ${what}${count === 1 ? '' : 's'}`;
 
 /** The partitions that have one kind of problem on this instance. */
 function problem({kind, count, partitions, descriptions}) {
@@ -202,24 +202,24 @@ function problem({kind, count, partitions, descriptions}) {
     ...descriptions.flatMap(description => [el('br', ''), description]));
 }
 
-/** Who works on which partitions. */
+/** Shows a partitioned lease, and the partitions of each instance. */
 function shares(name, {total, held, share, free, moved, failure, stateFailure, problems, instances, streams: read, ...counts}) {
   const all = Object.entries(instances);
   const strip = el('div', 'strip', ...all.map(([id, numbers]) => {
-    const part = of(id, el('span', '', el('b', '', short(id), el('small', '', some(numbers.length, 'partition')))));
+    const part = coloured(id, el('span', '', el('b', '', short(id), el('small', '', plural(numbers.length, 'partition')))));
     part.style.flexGrow = numbers.length;
     return part;
   }));
   if (free) {
     const gap = el('span', 'gap');
     gap.style.flexGrow = free;
-    gap.title = `${some(free, 'partition')} without an instance`;
+    gap.title = `${plural(free, 'partition')} without an instance`;
     strip.append(gap);
   }
   strip.ariaHidden = 'true';
   return el('article', '',
     el('h2', free === total ? 'bad' : '', free === total ? 'Nobody works on ' : '', el('b', '', name)),
-    el('p', 'since', `${some(total, 'partition')} on ${some(all.length, 'instance')}`),
+    el('p', 'since', `${plural(total, 'partition')} on ${plural(all.length, 'instance')}`),
     ...notes(stateFailure, failure, ...read.map(stream => stream.failure)),
     ...problems.map(problem),
     strip,
@@ -230,7 +230,7 @@ function shares(name, {total, held, share, free, moved, failure, stateFailure, p
       renewals(counts)),
     ...streams(read),
     el('ul', 'terms shares', ...all.map(([id, numbers]) => el('li', '',
-      of(id, el('span', 'who', short(id))),
+      coloured(id, el('span', 'who', short(id))),
       el('span', '', numbers.length ? `Partitions ${numbers.join(', ')}` : 'No partitions')))));
 }
 
@@ -252,33 +252,33 @@ function show({now, leases, partitioned}) {
   const news = [
     ...leases.map(({name, leader}) =>
       leader ? `${name} is led by ${short(leader.holder)}, epoch ${leader.epoch}.` : `Nobody leads ${name}.`),
-    ...Object.entries(partitioned).map(([name, {instances}]) => `${name} is shared by ${some(Object.keys(instances).length, 'instance')}.`)
+    ...Object.entries(partitioned).map(([name, {instances}]) => `${name} is shared by ${plural(Object.keys(instances).length, 'instance')}.`)
   ].join(' ');
-  if (told.textContent !== news) told.textContent = news;
+  if (announcement.textContent !== news) announcement.textContent = news;
   document.title = news;
 }
 
-/** Says so once, and not again until there was an answer. */
-function hear(problem) {
-  const note = problem && problem + (answered ? ` What you see is from ${clock(answered)}.` : '');
-  if (silence.textContent !== note) silence.textContent = note;
+/** Shows or clears the error. An unchanged text is left alone, so that a screen reader announces it once. */
+function showError(problem) {
+  const note = problem && problem + (lastResponseAt ? ` What you see is from ${clock(lastResponseAt)}.` : '');
+  if (errorBanner.textContent !== note) errorBanner.textContent = note;
   document.body.classList.toggle('silent', problem !== '');
 }
 
-async function look() {
+async function poll() {
   try {
     const response = await fetch(json, {headers: {Accept: 'application/json'}, signal: AbortSignal.timeout(4000)});
     if (response.ok) {
       show(await response.json());
-      answered = Date.now();
-      hear('');
+      lastResponseAt = Date.now();
+      showError('');
     } else {
-      hear(`This instance answers with status ${response.status}.`);
+      showError(`This instance answers with status ${response.status}.`);
     }
   } catch {
-    hear("This instance doesn't answer any more.");
+    showError("This instance doesn't answer any more.");
   }
-  setTimeout(look, 1000);
+  setTimeout(poll, 1000);
 }
 
-look();
+poll();
