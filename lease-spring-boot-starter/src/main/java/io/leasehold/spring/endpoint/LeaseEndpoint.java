@@ -34,7 +34,6 @@ import org.springframework.util.MimeType;
  * costs no I/O.
  */
 @WebEndpoint(id = LeaseEndpoint.ID, defaultAccess = Access.READ_ONLY)
-@SuppressWarnings({"deprecation", "MultipleNullnessAnnotations"})
 final class LeaseEndpoint {
     static final String ID = "lease";
 
@@ -94,6 +93,8 @@ final class LeaseEndpoint {
      * to them.
      */
     @ReadOperation(produces = "text/html;charset=UTF-8")
+    // Spring Boot 3 recognizes an optional parameter only by Spring's deprecated @Nullable.
+    @SuppressWarnings({"deprecation", "MultipleNullnessAnnotations"})
     WebEndpointResponse<Resource> page(
             @Selector String view, @org.springframework.lang.Nullable @Nullable String file) {
         String extension = file == null ? "html" : file;
@@ -113,6 +114,8 @@ final class LeaseEndpoint {
      *     {@code 0s} ends the rest.
      */
     @WriteOperation
+    // Spring Boot 3 recognizes an optional parameter only by Spring's deprecated @Nullable.
+    @SuppressWarnings({"deprecation", "MultipleNullnessAnnotations"})
     WebEndpointResponse<Answer> stepDown(
             @Selector String name, @org.springframework.lang.Nullable @Nullable String rest) {
         LeaderLease lease = find(lifecycles, name);

@@ -25,7 +25,6 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnClass({HealthIndicator.class, HealthEndpointGroupsPostProcessor.class, SecurityContext.class})
 @ConditionalOnBooleanProperty("management.health.leader.enabled")
 @ConditionalOnBean(LeaderLease.class)
-@SuppressWarnings("deprecation")
 final class LeaderHealthAutoConfiguration {
 
     LeaderHealthAutoConfiguration() {}
@@ -33,6 +32,7 @@ final class LeaderHealthAutoConfiguration {
     /** With several leases, the contributor has a component for each. It is UP only if this instance holds them all. */
     @Bean(LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
     @ConditionalOnMissingBean(name = LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
+    @SuppressWarnings("deprecation")
     HealthContributor leaderHealthIndicator(BeanFactory beans) {
         return Boot4Health.combine(HealthOfLeases.leaders(beans, LeaderHealthIndicator::new));
     }

@@ -15,7 +15,6 @@ import org.springframework.context.annotation.Bean;
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass({InfoContributor.class, ConditionalOnEnabledInfoContributor.class})
 @ConditionalOnBean(LeaderLease.class)
-@SuppressWarnings("deprecation")
 final class LeaseInfoAutoConfiguration {
 
     LeaseInfoAutoConfiguration() {}
@@ -23,6 +22,7 @@ final class LeaseInfoAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     @ConditionalOnEnabledInfoContributor("lease")
+    @SuppressWarnings("deprecation")
     LeaseInfoContributor leaseInfoContributor(ObjectProvider<LeaderLease> leases) {
         return new LeaseInfoContributor(leases.stream().toList());
     }

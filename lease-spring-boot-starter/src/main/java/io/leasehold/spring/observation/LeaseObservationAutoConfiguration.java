@@ -23,7 +23,6 @@ import org.springframework.context.annotation.Lazy;
         })
 @ConditionalOnClass(ObservationRegistry.class)
 @ConditionalOnBean(LeaderLease.class)
-@SuppressWarnings("deprecation")
 final class LeaseObservationAutoConfiguration {
 
     LeaseObservationAutoConfiguration() {}
@@ -33,6 +32,7 @@ final class LeaseObservationAutoConfiguration {
     @Lazy(false)
     @ConditionalOnMissingBean
     @ConditionalOnBean(ObservationRegistry.class)
+    @SuppressWarnings("deprecation")
     LeaseObservations leaseObservations(
             ObjectProvider<LeaderLease> leases,
             ObservationRegistry registry,

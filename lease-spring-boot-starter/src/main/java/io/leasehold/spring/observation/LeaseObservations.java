@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * store's write therefore become its children. A drain has no such thread. A commit isn't a child of its caller's
  * observation, because one write can serve several callers.
  */
-@SuppressWarnings("deprecation")
 public final class LeaseObservations implements LeaseObserver {
     private final ObservationRegistry registry;
+    @SuppressWarnings("deprecation")
     private final @Nullable LeaseObservationConvention convention;
 
     /** Creates an observer with the default names. The caller has to add it to a lease. */
@@ -41,6 +41,7 @@ public final class LeaseObservations implements LeaseObserver {
     }
 
     @Override
+    @SuppressWarnings("deprecation")
     public Observed begin(Operation operation, String lease, String holder, long epoch) {
         LeaseObservationContext context =
                 new LeaseObservationContext(LeaseOperation.valueOf(operation.name()), lease, holder, epoch);
@@ -68,6 +69,7 @@ public final class LeaseObservations implements LeaseObserver {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
+    @SuppressWarnings("deprecation")
     private record Begun(LeaseObservationContext context, boolean tagsOutcome, Observation observation)
             implements Observed {
 
