@@ -52,9 +52,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.instance }} could not confirm several renewals of the lease {{ $labels.name }}.'
+          summary: '{{ $labels.instance }} had several unverified renewals of the lease {{ $labels.name }}.'
           look_at: The instance's log, which names the failure. While lease_renew_unverified_streak is above 0, it continues.
-          action: Repair the store or the connection to it. A leader that can't confirm a renewal steps down within the ttl.
+          action: Repair the store or the connection to it. A leader that can't verify a renewal steps down within the ttl.
 
       - alert: LeaseCommitsFail
         expr: increase(lease_commits_total{outcome!="acknowledged"}[10m]) > 0

@@ -118,7 +118,7 @@ final class LeaseHealth implements Supplier<HealthReport> {
     }
 
     private static String reason(LeaseStatus status) {
-        return Objects.requireNonNullElse(status.lastFailure(), "the lease could not be confirmed");
+        return Objects.requireNonNullElse(status.lastFailure(), "the lease could not be verified");
     }
 
     private static String text(Enum<?> constant) {

@@ -129,7 +129,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
             gauge("lease.epoch", "The highest epoch that this process has seen", () -> status().epoch());
             seconds(
                     "lease.ttl",
-                    "How long a term lasts without a confirmed renew",
+                    "How long a term lasts without a confirmed renewal",
                     () -> lease.settings().ttl());
             seconds(
                     "lease.remaining",
@@ -137,7 +137,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     () -> status().remaining());
             seconds(
                     "lease.since.confirmed",
-                    "Time since the last confirmed renew; 0 on a standby",
+                    "Time since the last confirmed renewal; 0 on a standby",
                     () -> status().sinceConfirmed());
             unverified(() -> status().unverifiedRenews(), () -> status().unverifiedStreak());
         }
@@ -251,8 +251,8 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         }
 
         final void unverified(Supplier<Number> count, Supplier<Number> streak) {
-            gauge("lease.renew.unverified", "Renews that could not be confirmed, since the start", count);
-            gauge("lease.renew.unverified.streak", "Renews in a row that could not be confirmed", streak);
+            gauge("lease.renew.unverified", "Unverified renewals since the start", count);
+            gauge("lease.renew.unverified.streak", "Unverified renewals in a row", streak);
         }
 
         final void seconds(String meter, String description, Supplier<Duration> time) {

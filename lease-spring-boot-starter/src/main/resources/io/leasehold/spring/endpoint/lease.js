@@ -80,7 +80,7 @@ function count(name, number) {
 
 function renewals({unconfirmedRenewals, unconfirmedStreak}) {
   const streak = unconfirmedStreak ? `; now ${unconfirmedStreak} in a row` : '';
-  return fact('Unconfirmed renewals', String(unconfirmedRenewals), `By this instance, since its start${streak}`, unconfirmedRenewals);
+  return fact('Unverified renewals', String(unconfirmedRenewals), `By this instance, since its start${streak}`, unconfirmedRenewals);
 }
 
 /** Lists the standbys. They are known only with lease.spread. */
