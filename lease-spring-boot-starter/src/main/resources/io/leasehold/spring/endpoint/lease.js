@@ -35,6 +35,20 @@ function time(ms) {
   return `${Math.floor(s / 86400)} d ${Math.floor(s / 3600) % 24} h`;
 }
 
+/** Matches the output of Java's Duration.toString(), unless it is part of a name or a path. */
+const isoDuration = /(?<![^\s(])PT(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)(?:\.(\d{1,9}))?S)?(?=[.,;:)]*(?:\s|$))/g;
+
+/** Rewrites the ISO durations in a text without rounding: PT0.25S becomes "250 ms", and PT36H "1 d 12 h". */
+function readableDurations(text) {
+  return text.replace(isoDuration, (iso, hours = 0, minutes = 0, seconds = 0, fraction = '') => {
+    const rest = Number(seconds) ? [`${seconds}.${fraction}`, 's'] : [Number(fraction.padEnd(9, '0')) / 1e6, 'ms'];
+    return [[Math.floor(hours / 24), 'd'], [hours % 24, 'h'], [minutes, 'min'], rest]
+      .filter(([amount]) => Number(amount))
+      .map(([amount, unit]) => `${Number(amount)} ${unit}`)
+      .join(' ') || '0 ms';
+  });
+}
+
 function clock(instant) {
   const date = new Date(instant);
   const today = date.toDateString() === new Date().toDateString();
@@ -146,11 +160,17 @@ function table(title, headings, rows, remark) {
   return [el('section', 'work', table, ...remark ? [el('p', 'place', remark)] : [])];
 }
 
+/** Shows a fixed rate or delay as "every 250 ms", with its kind below. A cron expression stays as it is. */
+function scheduleCell(schedule) {
+  const [, kind, period] = schedule.match(/^(fixed rate|fixed delay) (.+)$/) ?? [];
+  return kind ? cell(`every ${readableDurations(period)}`, false, kind) : cell(schedule);
+}
+
 function jobs({jobs, instance}) {
   const leads = instance.role === 'leader';
   const rows = jobs.map(({name, schedule, lastRun, outcome, nextRun, running, overdueSeconds, missed}) => [
     name,
-    cell(schedule),
+    scheduleCell(schedule),
     cell(lastRun ? clock(lastRun) : leads ? 'None known' : 'Unknown'),
     cell({success: 'Succeeded', failure: 'Failed'}[outcome] ?? '–', outcome === 'failure'),
     cell(nextRun ? clock(nextRun) : '–'),
@@ -176,7 +196,8 @@ function streams(streams) {
 }
 
 /** A note for each failure. Several sources can report the same one. */
-const notes = (...failures) => [...new Set(failures)].filter(Boolean).map(failure => el('p', 'note', failure));
+const notes = (...failures) => [...new Set(failures)].filter(Boolean)
+  .map(failure => el('p', 'note', readableDurations(failure)));
 
 function article(lease, now) {
   return el('article', '',
@@ -199,7 +220,7 @@ function problem({kind, count, partitions, descriptions}) {
   const more = count > partitions.length ? ` and ${count - partitions.length} more` : '';
   return el('p', 'note',
     el('b', '', `Partition${count === 1 ? '' : 's'} ${partitions.join(', ')}${more}: ${kind.replaceAll('_', ' ')}`),
-    ...descriptions.flatMap(description => [el('br', ''), description]));
+    ...descriptions.flatMap(description => [el('br', ''), readableDurations(description)]));
 }
 
 /** Shows a partitioned lease, and the partitions of each instance. */
