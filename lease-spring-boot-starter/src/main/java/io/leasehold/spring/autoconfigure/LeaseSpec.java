@@ -65,8 +65,8 @@ record LeaseSpec(
 
     /** The ids and bean names of the containers that follow the lease. */
     List<String> listeners() {
-        List<String> names =
-                new ArrayList<>(Objects.requireNonNullElse(effective(Named::listeners, properties.listeners()), List.of()));
+        List<String> names = new ArrayList<>(
+                Objects.requireNonNullElse(effective(Named::listeners, properties.listeners()), List.of()));
         String role = integrationRole();
         if (role != null) {
             names.add(ListenerNames.IF_AVAILABLE + ListenerNames.ROLE + role);

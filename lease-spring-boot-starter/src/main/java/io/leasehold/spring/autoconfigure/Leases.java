@@ -180,8 +180,9 @@ final class Leases {
                 count,
                 properties.weight(),
                 settings -> {
-                    Partitions.Stores own =
-                            settings.name().equals(shared.name() + FIRST_SUFFIX) ? firstStores.get() : furtherStores(settings);
+                    Partitions.Stores own = settings.name().equals(shared.name() + FIRST_SUFFIX)
+                            ? firstStores.get()
+                            : furtherStores(settings);
                     return properties.store() == Store.NONE
                             ? new Partitions.Stores(
                                     new SingleInstanceStore(own.lease(), own.state(), LeaseRuntime.of(context)),

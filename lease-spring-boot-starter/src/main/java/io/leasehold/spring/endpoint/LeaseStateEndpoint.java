@@ -104,7 +104,9 @@ final class LeaseStateEndpoint {
     @ReadOperation
     WebEndpointResponse<?> read(@Selector String nameOfTheLease) {
         LeaderLease lease = LeaseEndpoint.find(lifecycles, nameOfTheLease);
-        return lease == null ? withoutLeader(nameOfTheLease) : readState(lease, state -> new TreeMap<>(state.entries()));
+        return lease == null
+                ? withoutLeader(nameOfTheLease)
+                : readState(lease, state -> new TreeMap<>(state.entries()));
     }
 
     /** Replaces all entries, which ends the term. Waits for the next leader, and returns the new entries. */

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseObservations implements LeaseObserver {
     private final ObservationRegistry registry;
+
     @SuppressWarnings("deprecation")
     private final @Nullable LeaseObservationConvention convention;
 

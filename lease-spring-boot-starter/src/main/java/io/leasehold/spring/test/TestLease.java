@@ -189,8 +189,8 @@ public final class TestLease {
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - begunNs > TIMEOUT.toNanos()) {
                 LeaderLifecycle lifecycle = application.get();
-                throw new IllegalStateException(
-                        "The application does not " + what + ": " + lifecycle.lease().status() + ", " + lifecycle.listeners());
+                throw new IllegalStateException("The application does not " + what + ": "
+                        + lifecycle.lease().status() + ", " + lifecycle.listeners());
             }
             try {
                 Thread.sleep(POLL_INTERVAL_MS);
