@@ -7,22 +7,25 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a lease. Immutable; made by {@link #builder(String)}, which gives every duration a default that follows
- * from the ttl.
+ * The settings of a lease. Immutable. Create them with {@link #builder(String)}, which has a default for everything but
+ * the name.
  *
- * <p>Between the claim and the drain point, which is the ttl less the margin and the drain timeout, there is room for at
- * least two renew intervals: one renew can fail and the next one still keeps the lease.
+ * <p>The ttl, less the {@link #margin() margin} and the drain timeout, must cover two renew intervals. The leader then
+ * keeps the lease if one renewal fails.
  *
- * @param name the lease's name: what the instances of one application share
- * @param holderPrefix what holder ids begin with; a random part always follows
- * @param application the application's name, to find out when two applications share a lease by mistake; empty if unknown
- * @param ttl how long a term lasts without a confirmed renew
- * @param renewInterval the time from one renew to the next, and from one look of a standby to the next
- * @param drainTimeout how long before the deadline the work begins to stop if no renewal is confirmed; zero: at the deadline
- * @param retryDelay the pause before a failed read or write is tried again
- * @param maxClockSkew how far apart the wall clocks of two processes may be; counts only when a process that has just
- *     started finds a lease that had expired before
- * @param stepDownTimeout how long a leader keeps renewing while it waits for its work to stop; at least the drain timeout
+ * @param name the lease's name, which is the same for all instances of an application
+ * @param holderPrefix the prefix of holder ids. A random part always follows
+ * @param application the application's name, or empty if it is unknown. It reveals two applications that share a lease
+ *     by mistake
+ * @param ttl how long a term lasts without a confirmed renewal
+ * @param renewInterval the time between two renewals, and between two polls of a standby
+ * @param drainTimeout how long before the deadline the work begins to stop if no renewal is confirmed. With zero, it
+ *     begins to stop at the deadline
+ * @param retryDelay the pause before a failed read or write is retried
+ * @param maxClockSkew the largest difference between the wall clocks of two processes. It applies only when a starting
+ *     process finds a lease that has already expired
+ * @param stepDownTimeout how long a leader keeps renewing while it waits for its work to stop; at least the drain
+ *     timeout
  */
 @SuppressWarnings("deprecation")
 public record LeaseSettings(
@@ -36,7 +39,7 @@ public record LeaseSettings(
         Duration maxClockSkew,
         Duration stepDownTimeout) {
 
-    /** The longest text that a name or a holder prefix may be. */
+    /** The maximum length of a name or a holder prefix. */
     private static final int MAX_TEXT = 200;
 
     private static final Duration SHORTEST = Duration.ofMillis(1);
@@ -49,12 +52,12 @@ public record LeaseSettings(
      * Checks every value and the relations between them.
      *
      * @param name the lease's name
-     * @param holderPrefix what holder ids begin with
+     * @param holderPrefix the prefix of holder ids
      * @param application the application's name, or an empty text
-     * @param ttl how long a term lasts without a confirmed renew
-     * @param renewInterval the time from one renew to the next
+     * @param ttl how long a term lasts without a confirmed renewal
+     * @param renewInterval the time between two renewals
      * @param drainTimeout how long before the deadline the work begins to stop
-     * @param retryDelay the pause before a failed read or write is tried again
+     * @param retryDelay the pause before a failed read or write is retried
      * @param maxClockSkew how far apart two wall clocks may be
      * @param stepDownTimeout how long a leader keeps renewing while its work stops
      * @throws LeaseConfigurationException when a value breaks a rule
@@ -102,12 +105,12 @@ public record LeaseSettings(
      * Creates settings with the default step-down timeout.
      *
      * @param name the lease's name
-     * @param holderPrefix what holder ids begin with
+     * @param holderPrefix the prefix of holder ids
      * @param application the application's name, or an empty text
-     * @param ttl how long a term lasts without a confirmed renew
-     * @param renewInterval the time from one renew to the next
+     * @param ttl how long a term lasts without a confirmed renewal
+     * @param renewInterval the time between two renewals
      * @param drainTimeout how long before the deadline the work begins to stop
-     * @param retryDelay the pause before a failed read or write is tried again
+     * @param retryDelay the pause before a failed read or write is retried
      * @param maxClockSkew how far apart two wall clocks may be
      * @throws LeaseConfigurationException when a value breaks a rule
      */
@@ -169,7 +172,8 @@ public record LeaseSettings(
     }
 
     /**
-     * How much earlier than the ttl the holder stops, for clocks that drift: a fiftieth of the ttl, at least 20 ms.
+     * Returns the margin for clock drift, by which a term ends before its ttl has passed. It is a fiftieth of the ttl,
+     * and at least 20 ms.
      *
      * @return the margin
      */
@@ -178,10 +182,10 @@ public record LeaseSettings(
     }
 
     /**
-     * The same settings for another lease.
+     * Copies these settings for another lease.
      *
-     * @param other its name
-     * @return settings that differ in the name alone
+     * @param other the other lease's name
+     * @return settings that differ only in the name
      */
     public LeaseSettings named(String other) {
         return new LeaseSettings(
@@ -217,7 +221,7 @@ public record LeaseSettings(
         }
     }
 
-    /** A text of any length and with any characters, fit for one line of a log. */
+    /** Shortens a text and replaces its control characters, so that it fits on one log line. */
     private static String shown(String value) {
         String start = value.length() > MAX_TEXT ? value.substring(0, MAX_TEXT) + "..." : value;
         return start.replaceAll("[\\p{Cc}\\p{Cs}]", "?");
@@ -241,16 +245,16 @@ public record LeaseSettings(
     }
 
     /**
-     * Begins a set of settings.
+     * Creates a builder.
      *
      * @param name the lease's name
-     * @return a builder with every default in place
+     * @return a builder with the default settings
      */
     public static Builder builder(String name) {
         return new Builder(name);
     }
 
-    /** Collects settings; what is not said, or said as null, gets its default. Not safe for use by several threads. */
+    /** Builds the settings. A value that is unset or null gets its default. Not thread-safe. */
     public static final class Builder {
         private static final Duration DEFAULT_TTL = Duration.ofSeconds(30);
         private static final Duration DEFAULT_SKEW = Duration.ofSeconds(60);
@@ -272,7 +276,7 @@ public record LeaseSettings(
         }
 
         /**
-         * What holder ids begin with. Default: the host's name and the process id.
+         * The prefix of holder ids. Default: the host's name and the process id.
          *
          * @param value the prefix, or null for the default
          * @return this builder
@@ -294,7 +298,7 @@ public record LeaseSettings(
         }
 
         /**
-         * How long a term lasts without a confirmed renew. Default: 30 s.
+         * How long a term lasts without a confirmed renewal. Default: 30 s.
          *
          * @param value the ttl, or null for the default
          * @return this builder
@@ -305,7 +309,7 @@ public record LeaseSettings(
         }
 
         /**
-         * The time from one renew to the next. Default: a sixth of the ttl.
+         * The time between two renewals. Default: a sixth of the ttl.
          *
          * @param value the interval, or null for the default
          * @return this builder
@@ -327,7 +331,8 @@ public record LeaseSettings(
         }
 
         /**
-         * How long a leader keeps renewing while it waits for its work to stop. The lease then expires. Default: ten ttls.
+         * How long a leader keeps renewing while it waits for its work to stop. The lease then expires. Default: ten
+         * ttls.
          *
          * @param value at least the drain timeout, or null for the default
          * @return this builder
@@ -338,8 +343,8 @@ public record LeaseSettings(
         }
 
         /**
-         * The pause before a failed read or write is tried again. Default: a tenth of the renew interval, at least 50 ms and
-         * at most 1 s, and never longer than the renew interval.
+         * The pause before a failed read or write is retried. Default: a tenth of the renew interval, at least 50 ms
+         * and at most 1 s, and never longer than the renew interval.
          *
          * @param value the pause, or null for the default
          * @return this builder
@@ -374,7 +379,7 @@ public record LeaseSettings(
         }
 
         /**
-         * Fills in the defaults and checks everything.
+         * Applies the defaults, and validates the settings.
          *
          * @return the settings
          * @throws LeaseConfigurationException when a value breaks a rule

@@ -17,8 +17,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code java -jar lease-core.jar check PATH}: whether a directory is fit to hold a lease. It tries what the file stores rely
- * on, on files of its own, and removes them. The jar is alone on the class path then, so only the JDK is used here.
+ * The command {@code java -jar lease-core.jar check PATH}, which checks whether a directory can hold a lease. It tries
+ * the operations of the file stores on temporary files, and then deletes these. It may use only the JDK, because the
+ * jar is alone on the class path.
  */
 final class CheckCommand {
     private static final FileOperations FILES = new SystemFiles(FileStores.Options.DEFAULTS);
@@ -26,7 +27,7 @@ final class CheckCommand {
     private static final long LARGEST_SKEW_MS = 5_000;
     private static final Pattern KIND = Pattern.compile("\"kind\"\\s*:\\s*\"(lease|state)\"");
 
-    /** One thing that is tried. Returns a doubt that rules nothing out, or null. */
+    /** One step of the check. It returns a warning or null, and throws if the step fails. */
     private interface Trial {
         @Nullable
         String run() throws IOException, InterruptedException;
@@ -44,7 +45,7 @@ final class CheckCommand {
         this.out = out;
     }
 
-    /** Exits with 0 if the directory is fit, with 1 if it isn't, and with 2 if the arguments are wrong. */
+    /** Exits with 0 if the directory is suitable, with 1 if it isn't, and with 2 if the arguments are wrong. */
     public static void main(String[] arguments) throws IOException {
         if (arguments.length == 2 && arguments[0].equals("check")) {
             System.exit(new CheckCommand(Path.of(arguments[1]), System.out).isFit() ? 0 : 1);
@@ -116,7 +117,7 @@ final class CheckCommand {
         attempt("clock", this::compareClocks);
     }
 
-    /** Without a JSON parser and the lease's name, it checks only that the marker names a kind. */
+    /** Checks only that the directory marker names a kind, because the command has no JSON parser and no lease name. */
     private @Nullable String readContents() throws IOException {
         List<String> names = FILES.list(path);
         Path markerFile = path.resolve(EpochDirectory.MARKER);
@@ -176,12 +177,12 @@ final class CheckCommand {
         return null;
     }
 
-    /** What the other process does: it has to find one file, and creates the other. */
+    /** Runs in the child process, which has to find the first file and create the second. */
     private static boolean answers(Path first, Path answer) throws IOException {
         return isListed(first) && !isCreated(first) && isCreated(answer);
     }
 
-    /** On a network file system, the server dates the files. */
+    /** Compares this host's clock with that of the file server, which sets the modification time of a new file. */
     private @Nullable String compareClocks() throws IOException {
         Path file = newFile();
         long beforeMs = System.currentTimeMillis();
@@ -208,7 +209,7 @@ final class CheckCommand {
         }
     }
 
-    /** If it stays, the lease's own clean-up deletes it. */
+    /** Returns the name of a temporary file. If the command leaves the file behind, the lease's cleanup deletes it. */
     private Path newFile() {
         Path file = path.resolve(".0." + UUID.randomUUID() + ".tmp");
         own.add(file);

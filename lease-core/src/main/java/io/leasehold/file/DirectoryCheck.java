@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out at the start what only a person can mend. What may pass by itself, such as a storage that does not answer, is
- * not refused: the election waits for it.
+ * Detects a misconfigured directory at startup. A failure that may be temporary, such as an unavailable file server,
+ * doesn't fail the startup, because the election retries.
  */
 @SuppressWarnings("deprecation")
 final class DirectoryCheck {
@@ -33,9 +33,10 @@ final class DirectoryCheck {
     }
 
     /**
-     * The path in its shortest form. A relative one would be another directory for each instance that is started elsewhere.
+     * Returns the normalized path.
      *
-     * @throws LeaseConfigurationException when it is relative
+     * @throws LeaseConfigurationException if the path is relative, because instances can have different working
+     *     directories
      */
     static Path requireAbsolute(Path path) {
         if (!path.isAbsolute()) {
@@ -49,7 +50,7 @@ final class DirectoryCheck {
         return path.normalize();
     }
 
-    /** Checks a directory that has to be there, or is created. */
+    /** Checks the directory, and creates it if the options allow that. A temporary failure is only logged. */
     void check(EpochDirectory directory) {
         requirePlace();
         try {
@@ -59,7 +60,7 @@ final class DirectoryCheck {
             if (refusal != null) {
                 throw refusal;
             }
-            // No field: the check on the command line has no library.
+            // The logger isn't a static field, because CheckCommand uses this class without SLF4J.
             LoggerFactory.getLogger(DirectoryCheck.class)
                     .warn("{} cannot be checked now; the lease waits until it can be used", path, e);
         }
@@ -68,7 +69,7 @@ final class DirectoryCheck {
     /**
      * Checks that a term could begin now. Unlike {@link #check}, it tolerates no failure.
      *
-     * @throws LeaseConfigurationException when a person has to change something
+     * @throws LeaseConfigurationException if the directory is misconfigured
      * @throws IOException when the failure may be temporary
      */
     void requireUsable(EpochDirectory directory, @Nullable Mount mount) throws IOException {
@@ -107,7 +108,7 @@ final class DirectoryCheck {
         }
     }
 
-    /** Refuses a listing that has no marker and is not that of a new directory. The message suggests the given marker. */
+    /** Requires that a directory without a marker is empty. The error message suggests the given marker contents. */
     void requireEmpty(List<String> names, String marker) throws IOException {
         List<String> others = others(names);
         if (!others.isEmpty()) {
@@ -120,7 +121,7 @@ final class DirectoryCheck {
         }
     }
 
-    /** What is in the directory that a new one does not hold. The place for the state may be there, with nothing in it. */
+    /** Returns the entries that a new directory wouldn't have. An empty subdirectory is allowed, for the state. */
     private List<String> others(List<String> names) throws IOException {
         List<String> others = new ArrayList<>();
         for (String name : names) {
@@ -145,9 +146,9 @@ final class DirectoryCheck {
     }
 
     /**
-     * What can be told without using the directory.
+     * Checks the path without reading or writing the directory.
      *
-     * @throws LeaseConfigurationException when there is no directory, and none can be created
+     * @throws LeaseConfigurationException if the directory doesn't exist and can't be created
      */
     void requirePlace() {
         requireSupported();
@@ -176,7 +177,7 @@ final class DirectoryCheck {
         }
     }
 
-    /** What a person has to do about a failure; null where it may pass by itself. */
+    /** Translates a failure into a configuration error. Returns null if the failure may be temporary. */
     @Nullable
     LeaseConfigurationException refusal(IOException e) {
         if (e instanceof AccessDeniedException denied) {
@@ -206,7 +207,7 @@ final class DirectoryCheck {
         if (highest > 0) {
             directory.read(highest, 1);
         }
-        // As a term is claimed and renewed.
+        // Uses the same operations as a claim and a renewal.
         Path probe = path.resolve(".0." + UUID.randomUUID() + ".tmp");
         WholeFiles whole = new WholeFiles(path, files);
         try {
@@ -234,7 +235,7 @@ final class DirectoryCheck {
         }
     }
 
-    /** The file stores rely on atomic renames and exclusive links as POSIX has them. */
+    /** The file stores rely on the atomic renames and exclusive links of POSIX. */
     private void requireSupported() {
         if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             throw unsuitable(

@@ -19,11 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells of changes in directories, for all leases of this process with one thread, which exists while a directory is
- * watched. Only a hint: changes made by other hosts are not seen on network file systems.
+ * Notifies subscribers of changes in directories. All leases of this process share one thread, which runs while any
+ * directory is watched. A notification is only a hint, because network file systems don't report the changes of other
+ * hosts.
  */
 final class DirectoryWatcher {
-    /** No record: to take one out would link its equals, which takes long when a leader stops. */
+    /** Not a record, because the first call of a record's {@code equals} is slow and would delay a hand-over. */
     private static final class Subscriber {
         private final Predicate<String> names;
         private final Runnable onChange;
@@ -45,7 +46,7 @@ final class DirectoryWatcher {
         this.service = service;
     }
 
-    /** Calls back when a file with one of the names changes; never calls where the directory cannot be watched. */
+    /** Runs the callback when a file with a matching name changes. Never runs it if the directory can't be watched. */
     static synchronized Closeable watch(Path directory, Predicate<String> names, Runnable onChange) {
         try {
             if (shared == null) {
@@ -93,7 +94,7 @@ final class DirectoryWatcher {
         watcher.endIfUnused();
     }
 
-    /** Ends the thread once nothing is watched; called with the lock of the class. */
+    /** Stops the thread if no subscriber is left. The caller must hold the class's lock. */
     private void endIfUnused() {
         if (!subscribers.isEmpty()) {
             return;
@@ -106,7 +107,7 @@ final class DirectoryWatcher {
         }
     }
 
-    /** Waits for one change and tells of it; returns false when the service is closed. */
+    /** Waits for a change and notifies the subscribers. Returns false if the service is closed. */
     private boolean watch() {
         try {
             tell(service.take());
@@ -132,7 +133,7 @@ final class DirectoryWatcher {
         }
     }
 
-    /** One subscriber's failure does not end the watch of the others. */
+    /** Catches all failures, so that the other subscribers are still notified. */
     private static void tell(Subscriber subscriber) {
         try {
             subscriber.onChange.run();

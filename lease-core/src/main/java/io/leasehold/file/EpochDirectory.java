@@ -18,12 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A directory with one file per epoch, and a marker that tells what it is for. No file ever has two writers: an epoch's file
- * is created exclusively, and rewritten only by whoever created it. Every method goes to the file system; all that is
- * remembered is where the marker was seen.
+ * A directory with one file per epoch. Its <em>directory marker</em>, {@code marker.json}, names the lease and says
+ * whether the directory holds the lease or its state.
+ *
+ * <p>No file has two writers: an epoch's file is created exclusively, and only its creator replaces it. Listings and
+ * the contents of these files are never cached.
  */
 final class EpochDirectory {
-    /** What a directory is for. */
+    /** The purpose of a directory. */
     enum Kind {
         LEASE("lease"),
         STATE("state");
@@ -35,13 +37,13 @@ final class EpochDirectory {
         }
     }
 
-    /** The name of the marker file. */
+    /** The file name of the directory marker. */
     static final String MARKER = "marker.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(EpochDirectory.class);
     static final int MARKER_LIMIT = 64 * 1024;
 
-    /** A marker that was read, and the directory that it was in. */
+    /** The directory's inode and the marker's id, from the first read of the marker. */
     private record Seen(long identity, String id) {}
 
     private final Path path;
@@ -111,12 +113,12 @@ final class EpochDirectory {
         return TermNames.isTerm(name);
     }
 
-    /** The epochs that have a file. Throws {@link NoSuchFileException} where there is no directory. */
+    /** Lists the epochs that have a file. Throws {@link NoSuchFileException} if the directory is missing. */
     NavigableSet<Long> epochs() throws IOException {
         return withoutStrangers(termNames.select(files.list(path)));
     }
 
-    /** Like {@link #epochs()}, but reports the first failure. */
+    /** Like {@link #epochs()}, but doesn't retry after a stale file handle. */
     NavigableSet<Long> epochsOnce() throws IOException {
         return withoutStrangers(termNames.select(files.withoutReopening().list(path)));
     }
@@ -137,7 +139,7 @@ final class EpochDirectory {
         return epochs;
     }
 
-    /** What tells this directory from others, a copy of it among them. */
+    /** Returns the inode, which distinguishes this directory from a copy of it. */
     long identity() throws IOException {
         return files.identity(path);
     }
@@ -147,17 +149,17 @@ final class EpochDirectory {
         return epochs.isEmpty() ? 0 : epochs.last();
     }
 
-    /** The contents of an epoch's file, at most so many bytes; null where there is none. */
+    /** Reads at most {@code limit} bytes of an epoch's file. Returns null if the file is missing. */
     byte @Nullable [] read(long epoch, int limit) throws IOException {
         return files.read(file(epoch), limit);
     }
 
-    /** Like {@link #read}, but reports the first failure. */
+    /** Like {@link #read}, but doesn't retry after a stale file handle. */
     byte @Nullable [] readOnce(long epoch, int limit) throws IOException {
         return files.withoutReopening().read(file(epoch), limit);
     }
 
-    /** Creates an epoch's file. False where another process has created it; an exception where that is not known. */
+    /** Creates an epoch's file. Returns false if another process has created it, and throws if that is unknown. */
     boolean create(long epoch, byte[] contents) throws IOException {
         mixed().seal();
         boolean created = whole.create(epoch, file(epoch), contents);
@@ -167,23 +169,22 @@ final class EpochDirectory {
         return created;
     }
 
-    /** Replaces the contents of an epoch's own file, entirely or not at all. A power failure can bring the old ones back. */
+    /** Replaces an epoch's file atomically. A power failure can restore the old contents. */
     void replace(long epoch, byte[] contents) throws IOException {
         whole.replace(epoch, file(epoch), contents);
     }
 
-    /** Replaces the contents of an epoch's own file for good. */
+    /** Like {@link #replace}, but the new contents survive a power failure. */
     void replaceForGood(long epoch, byte[] contents) throws IOException {
         replace(epoch, contents);
         files.sync(path);
     }
 
-    /** Deletes the file of an epoch. */
     void delete(long epoch) throws IOException {
         files.delete(file(epoch));
     }
 
-    /** Deletes what crashed processes left behind of their writes to epochs up to this one. */
+    /** Deletes the temporary files that crashed processes have left, up to and including the given epoch. */
     void deleteTemporariesUpTo(long epoch) throws IOException {
         for (String name : files.list(path)) {
             if (WholeFiles.isTemporaryUpTo(epoch, name)) {
@@ -193,9 +194,10 @@ final class EpochDirectory {
     }
 
     /**
-     * The id in the marker; null where there is no marker, or no directory.
+     * Returns the id in the directory marker, or null if the marker or the directory is missing.
      *
-     * @throws MarkerException when the marker is another kind's or lease's, cannot be understood, or is in a copy that a link now leads to
+     * @throws MarkerException if the marker is damaged or names another kind or lease, or if a symbolic link now leads
+     *     to a copy of the directory
      */
     @Nullable
     String markerId() throws IOException {
@@ -214,7 +216,7 @@ final class EpochDirectory {
         return id;
     }
 
-    /** A marker that was deleted is written again, but only into the very directory in which this process has read it. */
+    /** Restores a deleted marker, but only if this is still the directory in which this process read it. */
     private @Nullable String restoredMarkerId() throws IOException {
         Seen before = seen;
         try {
@@ -252,7 +254,7 @@ final class EpochDirectory {
         return marker.id();
     }
 
-    /** Creates the marker where there is none and nothing else either; another process may be faster. */
+    /** Creates the directory marker unless it exists. Refuses a directory that isn't empty. */
     void createMarker(String id, boolean createDirectory) throws IOException {
         if (ofPartition) {
             files.createDirectory(parent());
@@ -275,7 +277,7 @@ final class EpochDirectory {
         return Objects.requireNonNull(path.getParent());
     }
 
-    /** A new directory, with all that it will hold, is durable only once its parent is. */
+    /** A new directory and its files are durable only after its parent has been synced. */
     private void syncParent(Path directory) throws IOException {
         Path parent = directory.getParent();
         if (parent == null) {
@@ -292,7 +294,7 @@ final class EpochDirectory {
         }
     }
 
-    /** What the marker with an id looks like. */
+    /** Returns the contents of a directory marker with the given id, for error messages. */
     String example(String id) {
         return "{\"kind\":\"" + kind.text + "\",\"lease\":\"" + leaseName + "\",\"id\":\"" + id + "\"}";
     }

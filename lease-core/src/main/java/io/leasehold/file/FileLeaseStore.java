@@ -25,22 +25,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A lease in a directory of a file system that all contenders share: one file per epoch, so that no file ever has two
- * writers. The epoch is in the file's name: contents that are lost or garbled cannot lower it.
+ * Stores a lease in a directory that all instances share. Thread-safe.
  *
- * <p>What is needed of the file system: creating a link, or a file, exclusively; a rename that is atomic; and listings that
- * show a file created by another host. NFS with its default mount options has that when, as here, directories and files are
- * opened and read; {@code nocto}, lookup caches and an {@code async} export take it away. Safe for use by several threads.
+ * <p>Each epoch has its own file, so no file has two writers. The epoch is part of the file's name, so lost or damaged
+ * contents can't lower it.
  *
- * <p>Each file names the directory that it was written into. In a copy of that directory, which may lack the newest terms, no
- * term counts as released or expired until it has been seen unchanged for the longest ttl. A process that has used the original
- * neither renews nor claims in a copy.
+ * <p>The file system must create links or files exclusively, rename atomically, and list the files that other hosts
+ * have created. NFS does so with its default mount options, because this store opens and reads every file and
+ * directory. {@code nocto}, lookup caches and an {@code async} export break these requirements.
+ *
+ * <p>Each file records the inode of its directory, because a copy of the directory may lack the newest terms. In a
+ * copy, a term counts as released or expired only after it has been seen unchanged for the longest ttl. A process that
+ * has used the original neither renews nor claims in a copy.
  */
 public final class FileLeaseStore implements LeaseStore {
     /** Epochs this far below the newest are deleted. */
     private static final int KEPT_EPOCHS = 128;
 
-    /** A lease's file has a few hundred bytes; what is larger is not one, and is compared by its beginning. */
+    /** The maximum size of a lease file in bytes. A larger file counts as damaged, and only its start is compared. */
     private static final int FILE_LIMIT = 64 * 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileLeaseStore.class);
@@ -49,7 +51,7 @@ public final class FileLeaseStore implements LeaseStore {
     private final boolean create;
     private volatile String reported = "";
 
-    /** The inode of the directory in which this process last claimed, or else first read the lease; 0 before that. */
+    /** The directory's inode at the last claim, or at the first read if there was no claim. It is 0 before that. */
     private volatile long knownIdentity;
 
     FileLeaseStore(EpochDirectory directory, boolean create) {
@@ -153,7 +155,7 @@ public final class FileLeaseStore implements LeaseStore {
         return directory.path().toString();
     }
 
-    /** The name is won by whoever creates it; it counts only where the predecessor still is what was observed. */
+    /** Creates the epoch's file exclusively. The claim counts only if the previous epoch is unchanged afterwards. */
     private WriteOutcome claim(LeaseSnapshot expected, LeaseRecord next) throws IOException {
         long epoch = next.epoch();
         long identity = directory.identity();
@@ -172,7 +174,7 @@ public final class FileLeaseStore implements LeaseStore {
         }
         WriteOutcome outcome = outcome(expected, epoch, epochs);
         if (outcome == WriteOutcome.CONFIRMED && epochs.size() > 2 * KEPT_EPOCHS) {
-            // The first renewal usually cleans up, but many terms have ended before theirs.
+            // The first renewal usually cleans up. So many files mean that many terms have ended without a renewal.
             cleanUp(next);
         }
         return outcome;
@@ -232,7 +234,7 @@ public final class FileLeaseStore implements LeaseStore {
         return directory.mixed().hasRival(written, FILE_LIMIT) ? WriteOutcome.SUPERSEDED : outcome;
     }
 
-    /** What a listing after a write shows: nothing higher, the own file there, and still the same lease. */
+    /** Confirms a write if the listing after it has the written epoch as its highest, and the directory is the same. */
     private WriteOutcome outcome(LeaseSnapshot expected, long epoch, NavigableSet<Long> epochs) throws IOException {
         if (EpochDirectory.highest(epochs) > epoch) {
             return WriteOutcome.SUPERSEDED;
@@ -276,7 +278,7 @@ public final class FileLeaseStore implements LeaseStore {
         }
     }
 
-    /** Where the newest epoch names no ttl, the older ones tell what its holder's may be. */
+    /** Estimates the ttl of an unreadable epoch from the epochs before it. */
     private Duration longestTtlBelow(long epoch) throws IOException {
         Duration longest = Duration.ZERO;
         int looks = 0;
@@ -306,7 +308,7 @@ public final class FileLeaseStore implements LeaseStore {
         }
     }
 
-    /** Old epochs are kept a while for people to read; what cannot be understood is never deleted. */
+    /** Deletes old epochs. Recent and damaged files stay for diagnosis. */
     private void cleanUp(LeaseRecord newest) {
         long upTo = newest.epoch() - KEPT_EPOCHS;
         try {
@@ -333,13 +335,13 @@ public final class FileLeaseStore implements LeaseStore {
         return cause instanceof MarkerException ? String.valueOf(cause.getMessage()) : cause.toString();
     }
 
-    /** What a snapshot of this epoch says that it holds; empty where there is none, or none any more. */
+    /** Returns an epoch's contents in the form of {@link LeaseSnapshot#contents()}, or empty if its file is missing. */
     private String contents(long epoch) throws IOException {
         byte[] contents = epoch == 0 ? null : directory.read(epoch, FILE_LIMIT);
         return contents == null ? "" : text(contents, directory.identity());
     }
 
-    /** The bytes as text, one character for each, and the directory, so that equal texts mean that nothing has changed. */
+    /** Encodes the bytes without loss and appends the inode, so that equal texts mean that nothing has changed. */
     private static String text(byte[] contents, long identity) {
         return new String(contents, StandardCharsets.ISO_8859_1) + " " + identity;
     }

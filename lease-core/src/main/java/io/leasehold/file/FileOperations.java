@@ -6,22 +6,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations on files that the protocol is made of; each is one step that can fail, or be followed by a pause of any
- * length. There is no look at a file but opening and reading it, and none at a directory but listing it: anything else may
- * be answered from a cache on a network file system.
+ * The file operations of the protocol. Each one can fail, and the process can pause for any time after it.
+ *
+ * <p>The protocol inspects a file only by reading it, and a directory only by listing it. A network file system may
+ * answer other queries from a cache.
  */
 interface FileOperations {
 
-    /** The names in a directory. Throws {@link java.nio.file.NoSuchFileException} where there is no directory. */
+    /** Lists the names in a directory. Throws {@link java.nio.file.NoSuchFileException} if the directory is missing. */
     List<String> list(Path directory) throws IOException;
 
-    /** The first bytes of a file, at most so many; null where there is no file. */
+    /** Reads at most {@code limit} bytes of a file. Returns null if the file is missing. */
     byte @Nullable [] read(Path file, int limit) throws IOException;
 
     /** Creates a file that must not exist, writes it and syncs it. */
     void create(Path file, byte[] contents) throws IOException;
 
-    /** Gives an existing file a second name that must not exist. */
+    /** Creates a hard link to an existing file. Fails if the name is taken. */
     void link(Path name, Path existing) throws IOException;
 
     /** Renames a file over another one, atomically. */
@@ -30,10 +31,10 @@ interface FileOperations {
     /** Makes creations, links and renames in a directory durable. */
     void sync(Path directory) throws IOException;
 
-    /** Deletes a file; none there is no failure. */
+    /** Deletes a file if it exists. */
     void delete(Path file) throws IOException;
 
-    /** What tells a directory from others on the same file system, as its inode does; 0 where nothing does. */
+    /** Returns the directory's inode, or 0 if the file system has no inodes. */
     long identity(Path directory) throws IOException;
 
     /** The path with its symbolic links resolved. The default is for a file system that has none. */
@@ -41,7 +42,7 @@ interface FileOperations {
         return directory;
     }
 
-    /** Creates a directory, not its parents; one that is there already is no failure. */
+    /** Creates a directory unless it exists. Doesn't create its parents. */
     void createDirectory(Path directory) throws IOException;
 
     /** The same operations, for a caller that repeats a failed read itself. See {@link ReopeningFiles}. */

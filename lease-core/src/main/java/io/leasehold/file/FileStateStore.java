@@ -27,28 +27,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fenced state in a directory of a shared file system: one segment per epoch, rewritten only by the leader of that
- * epoch. Creating a segment seals all lower ones, because a commit writes first and then looks for a higher segment.
+ * Stores the fenced state in a directory that all instances share. Thread-safe.
  *
- * <p>The needs of the file system are those of {@link FileLeaseStore}. Safe for use by several threads.
+ * <p>Each epoch has its own file, called a segment, which only the leader of that epoch replaces. Creating a segment
+ * fences all lower epochs, because a commit writes first and then checks for a higher segment.
+ *
+ * <p>The file system must meet the requirements of {@link FileLeaseStore}.
  */
 public final class FileStateStore implements StateStore {
-    /** How many segments below the newest are kept, for people to look at. */
+    /** The number of older segments that are kept for diagnosis. */
     private static final int KEPT_SEGMENTS = 2;
 
-    /** More segments mean that many terms have ended before their first verify. */
+    /**
+     * From this number of segments on, {@link #open} cleans up, because terms keep ending before their first verify.
+     */
     private static final int MAX_SEGMENTS = 16;
 
     /** The largest state that a commit may write, in bytes. */
     private static final int LARGEST_STATE = 256 * 1024 * 1024;
 
-    /** What another holder's id can add to a state of that size; its successor has to be able to write and read it. */
+    /** Extra bytes beyond the largest state, so that a successor with a longer id can still write and read it. */
     private static final int FRAME = 64 * 1024;
 
-    /** Each repetition of a read means that segments were cleaned up meanwhile, because a newer one was opened. */
+    /** A read is repeated if a new leader deletes old segments between the listing and the read. */
     private static final int READ_ATTEMPTS = 16;
 
-    /** The newest state, and which write left it. */
+    /** The version and the entries of the newest state. */
     private record Newest(StateVersion version, Map<String, String> entries) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(FileStateStore.class);
@@ -95,7 +99,7 @@ public final class FileStateStore implements StateStore {
         StateStore.super.check();
     }
 
-    /** A directory beside those of the member leases. Empty if this store may not create directories. */
+    /** Returns a store in a directory beside the member leases, or empty if this store may not create directories. */
     @Override
     public Optional<StateStore> partition(int number) {
         return create
@@ -185,7 +189,10 @@ public final class FileStateStore implements StateStore {
         return directory.path().toString();
     }
 
-    /** The id in the marker, which never changes once it was seen: an emptied directory and an unmounted one look alike. */
+    /**
+     * Reads the id in the directory marker, and throws if it has changed or vanished. An unmounted directory would
+     * otherwise pass for an empty state.
+     */
     private @Nullable String markerId() throws IOException {
         String found = directory.markerId();
         String known = knownId;
@@ -197,7 +204,7 @@ public final class FileStateStore implements StateStore {
         return found;
     }
 
-    /** A state that was never opened has no directory; one that was, has lost it. */
+    /** A missing directory means an empty state, unless this process has seen the directory's marker before. */
     private StateHead headOfNothing(NoSuchFileException e) {
         if (knownId != null) {
             throw failure("could not be read", e);
@@ -228,8 +235,8 @@ public final class FileStateStore implements StateStore {
     }
 
     /**
-     * The newest state up to an epoch that was seeded; what cannot be understood is never passed over for an older one, and
-     * neither is what was listed and is gone.
+     * Reads the newest seeded segment up to an epoch. Never falls back to an older state: a damaged segment fails the
+     * read, and a segment that has vanished since the listing restarts it.
      */
     private Newest newestUpTo(long epoch) throws IOException {
         for (int attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
@@ -300,7 +307,10 @@ public final class FileStateStore implements StateStore {
                 "The state at " + directory.path() + " " + what + ": " + FileLeaseStore.describe(cause), cause);
     }
 
-    /** A successor also deletes old segments and unfinished writes, which can be the cause of a failure. */
+    /**
+     * Returns a fence exception if a higher epoch exists, and otherwise the failure. A successor can cause the failure,
+     * because it deletes old segments and temporary files.
+     */
     private RuntimeException fencedOr(long epoch, StateStoreException failure) {
         try {
             long highest = EpochDirectory.highest(directory.epochs());
@@ -321,7 +331,7 @@ public final class FileStateStore implements StateStore {
         private final String holder;
         private final long epoch;
         private final long identity;
-        /** The checksums of what may be in the file: the last write that was acknowledged, and those after it. */
+        /** The checksums of the file's possible contents: the last acknowledged write, and all later attempts. */
         private final Set<Long> written = new HashSet<>();
 
         private volatile Map<String, String> last;
@@ -350,7 +360,7 @@ public final class FileStateStore implements StateStore {
             return new StateVersion(epoch, lastSequence);
         }
 
-        /** The first write: what is there is the own segment, without a state. */
+        /** Writes the initial entries into the segment that {@code open} has created. */
         void seed() {
             write(segment(last), last, true);
         }
@@ -383,7 +393,7 @@ public final class FileStateStore implements StateStore {
             }
         }
 
-        /** False where the segment is gone, is older than it was, or cannot be understood: the next write mends it. */
+        /** Returns false if the segment is missing, outdated or damaged. The next write repairs it. */
         private boolean isAsWritten() {
             byte[] found;
             try {

@@ -7,17 +7,20 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Leases and their states in directories that all instances share. See {@code docs/files.md} for the requirements. */
+/**
+ * Creates stores for leases and their states in directories that all instances share. See {@code docs/files.md} for the
+ * requirements.
+ */
 public final class FileStores {
     /**
-     * How directories and files are made.
+     * Options for creating directories and files.
      *
-     * @param create whether the last component of the path is created where it is missing; parents never are
+     * @param create whether to create the directory if it is missing. Its parents are never created
      * @param groupAccess whether the files' group may read and write them; otherwise only their owner can
      */
     public record Options(boolean create, boolean groupAccess) {
 
-        /** Creates the directory where it is missing; owner only. */
+        /** Creates a missing directory, and gives access only to the owner. */
         public static final Options DEFAULTS = new Options(true, false);
     }
 
@@ -28,12 +31,11 @@ public final class FileStores {
     /**
      * Opens the lease in a directory, and checks that the directory can hold it.
      *
-     * @param path the directory, as an absolute path; its last component is created where it is missing and the options allow it
-     * @param leaseName the lease's name, which the directory's marker has to show
-     * @param options how directories and files are made
+     * @param path the absolute path of the directory, which is created if the options allow that
+     * @param leaseName the lease's name, which must match the name in the directory's {@code marker.json}
+     * @param options the options for creating directories and files
      * @return the store
-     * @throws io.leasehold.store.LeaseConfigurationException when the directory cannot hold the lease until a person changes
-     *     something
+     * @throws io.leasehold.store.LeaseConfigurationException if the directory is misconfigured or unsuitable
      */
     public static LeaseStore lease(Path path, String leaseName, Options options) {
         return new FileLeaseStore(directory(path, Kind.LEASE, leaseName, options), options.create());
@@ -42,12 +44,11 @@ public final class FileStores {
     /**
      * Opens the state of a lease in a directory of its own, and checks that the directory can hold it.
      *
-     * @param path the directory, as an absolute path; its last component is created where it is missing and the options allow it
-     * @param leaseName the lease's name, which the directory's marker has to show
-     * @param options how directories and files are made
+     * @param path the absolute path of the directory, which is created if the options allow that
+     * @param leaseName the lease's name, which must match the name in the directory's {@code marker.json}
+     * @param options the options for creating directories and files
      * @return the store
-     * @throws io.leasehold.store.LeaseConfigurationException when the directory cannot hold the state until a person changes
-     *     something
+     * @throws io.leasehold.store.LeaseConfigurationException if the directory is misconfigured or unsuitable
      */
     public static StateStore state(Path path, String leaseName, Options options) {
         return new FileStateStore(directory(path, Kind.STATE, leaseName, options), options.create());

@@ -5,7 +5,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers where the symbolic links in a path led first, because other instances may still use that directory. Thread-safe. */
+/**
+ * Remembers the original target of a path with symbolic links, because other instances may still use that directory.
+ * Thread-safe.
+ */
 final class LinkTarget {
     static final String REMEDY =
             "Make the path lead to the original again, or stop all instances and start them on the copy.";

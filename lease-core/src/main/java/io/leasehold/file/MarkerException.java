@@ -3,7 +3,10 @@ package io.leasehold.file;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A directory whose marker says that it is not the one meant, or says nothing that can be understood. */
+/**
+ * Thrown if a directory may not be the one that holds the lease's history. Its marker is missing, damaged or that of
+ * another lease, or the directory is a copy, or it has two histories.
+ */
 final class MarkerException extends IOException {
     private static final long serialVersionUID = 1L;
 

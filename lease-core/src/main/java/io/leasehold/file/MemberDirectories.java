@@ -32,12 +32,17 @@ record MemberDirectories(Path first, Path inside, FileOperations files) {
         return String.valueOf(first.getFileName());
     }
 
-    /** The parent of the partitions' directories. The starter gives no lease a directory with a {@code #} in its name. */
+    /**
+     * The parent of the partitions' directories. The starter gives no lease a directory with a {@code #} in its name.
+     */
     Path partitions() {
         return first.resolveSibling(name().substring(0, name().length() - "-0".length()) + "#partitions");
     }
 
-    /** Ignores directories without a term, because each running instance creates a spare one. Empty if listing is denied. */
+    /**
+     * Ignores directories without a term, because each running instance creates a spare one. Empty if listing is
+     * denied.
+     */
     OptionalInt highestClaimed() throws IOException {
         List<String> names;
         try {

@@ -13,12 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rules for a directory with terms in both formats. Releases 29346d7 and a731130 ignore each other's files, so such a
- * directory has two independent histories. Format 2 continues if format 1 ended first. Otherwise an operator has to choose.
- * The methods do no I/O unless the last listing had both formats. Thread-safe.
+ * The rules for a directory with terms in both formats. The release that wrote format 1 and the first release with
+ * format 2 ignore each other's files, so such a directory has two independent histories. Format 2 continues if format 1
+ * ended first. Otherwise an operator has to choose. The methods do no I/O unless the last listing had both formats.
+ * Thread-safe.
  */
 final class MixedDirectory {
-    /** Release 29346d7 can't claim, renew or commit beside a file with this epoch. */
+    /** An instance that knows only format 1 can't claim, renew or commit beside a file with this epoch. */
     static final long SEAL = Long.MAX_VALUE;
 
     private static final Logger LOG = LoggerFactory.getLogger(MixedDirectory.class);
@@ -59,7 +60,7 @@ final class MixedDirectory {
         return path + " has two histories: format 1 up to " + oldEpoch + ".json, and format 2 in term-<epoch>.json";
     }
 
-    /** Locks release 29346d7 out, because it would not see the term that is about to begin. */
+    /** Locks out instances that know only format 1, because they wouldn't see the term that is about to begin. */
     void seal() throws IOException {
         if (names.areMixed()) {
             new WholeFiles(path, files).create(0, oldFile(SEAL), SEAL_TEXT.getBytes(StandardCharsets.UTF_8));
@@ -90,8 +91,8 @@ final class MixedDirectory {
     }
 
     /**
-     * Refuses a state whose newest term is in format 1. Epochs show that only if both formats took them from one lease on a
-     * server, whose id is an address.
+     * Refuses a state whose newest term is in format 1. The epochs of the two formats are comparable only if they come
+     * from the same lease on a server. The id of such a lease is an address.
      */
     void requireNoNewerState(@Nullable String leaseId, long epoch, int limit) throws IOException {
         if (leaseId != null && leaseId.contains(":")) {

@@ -11,20 +11,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a directory is on, as Linux lists it. Some file systems pass every test on one host, and let two hosts lead at once.
+ * A mount from {@code /proc/self/mountinfo}. It is checked because some file systems pass every test on one host, but
+ * let two hosts lead at once.
  *
- * @param root what is mounted of the file system
- * @param point where
- * @param type its type, such as {@code nfs4}, and what is mounted
- * @param options those of the file system, between commas
+ * @param root the directory of the file system that is mounted
+ * @param point the mount point
+ * @param type the file system's type, such as {@code nfs4}, followed by the mount's source
+ * @param options the file system's options, separated by commas
  */
 record Mount(String root, Path point, String type, String options) {
     /**
-     * Why a lease can't rely on it.
+     * A reason why a mount is unsafe for a lease.
      *
-     * @param isCertain false where it depends on where the other instances run
-     * @param what the end of a sentence that begins with the directory
-     * @param action what to do
+     * @param isCertain false if the mount is safe as long as all instances run in the same container or pod
+     * @param what the rest of a sentence whose subject is the directory
+     * @param action the remedy
      */
     record Flaw(boolean isCertain, String what, String action) {}
 
@@ -35,7 +36,7 @@ record Mount(String root, Path point, String type, String options) {
     private static final Pattern WITHOUT_ATOMIC_WRITES = Pattern.compile(
             "fuse.*\\b(s3fs|mountpoint-s3|gcsfuse|goofys|blobfuse2?|rclone|ossfs|cosfs|obsfs|sshfs)\\b.*");
 
-    /** The mount that a directory is on; null where that isn't known, as on macOS. */
+    /** Returns the mount of a directory, or null if it is unknown, as on macOS. */
     static @Nullable Mount of(Path directory) {
         try {
             return of(directory.toRealPath(), Files.readAllLines(MOUNTS, ofPaths()));
@@ -44,12 +45,12 @@ record Mount(String root, Path point, String type, String options) {
         }
     }
 
-    /** As the JDK reads the names of files. */
+    /** Returns the charset that the JDK uses for file names. */
     private static Charset ofPaths() {
         return Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
     }
 
-    /** Of several mounts at one place, the last one is seen. */
+    /** Finds the innermost mount that contains the directory. A later mount hides an earlier one at the same point. */
     static @Nullable Mount of(Path directory, List<String> lines) {
         Mount found = null;
         for (String line : lines) {
@@ -69,7 +70,7 @@ record Mount(String root, Path point, String type, String options) {
                 .replaceAll(code -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
     }
 
-    /** Why a lease can't rely on it; null where nothing is known against it. */
+    /** Returns why this mount is unsafe for a lease, or null if no problem is known. */
     @Nullable
     Flaw flaw() {
         if (WITHOUT_ATOMIC_WRITES.matcher(type).matches()) {

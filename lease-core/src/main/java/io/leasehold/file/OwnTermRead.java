@@ -7,7 +7,10 @@ import io.leasehold.store.PreparedWrite.Finding;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** What a leader finds in the listing and in its own file. Either can show another holder even if the other fails. */
+/**
+ * The result of a leader's listing and of the read of its own file. Either step can reveal another holder, even if the
+ * other step fails.
+ */
 record OwnTermRead(Finding finding, @Nullable IOException failure) {
 
     static OwnTermRead of(EpochDirectory directory, LeaseRecord own, int limit) {

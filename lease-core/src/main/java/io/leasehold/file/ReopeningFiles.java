@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a path again if its handle may have been stale. On NFS, a read fails with ESTALE when another host replaces the file
- * between the open and the read. The JDK has no exception type for ESTALE, and its text depends on the locale, so every error
- * without a type of its own counts. Never waits, and never repeats a write. Thread-safe.
+ * Opens a path again if its handle may have been stale. On NFS, a read fails with ESTALE when another host replaces the
+ * file between the open and the read. The JDK has no exception type for ESTALE, and its text depends on the locale, so
+ * every error without a specific exception type is retried. Never waits, and never repeats a write. Thread-safe.
  */
 final class ReopeningFiles implements FileOperations {
     private static final Logger LOG = LoggerFactory.getLogger(ReopeningFiles.class);

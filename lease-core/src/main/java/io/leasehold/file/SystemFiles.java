@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The operations on the file system of this machine, with the modes that the options ask for whatever the umask is. */
+/** The operations on the real file system. Group access follows the options, regardless of the umask. */
 final class SystemFiles implements FileOperations {
     private static final int SETGID = 02000;
 
@@ -47,7 +47,10 @@ final class SystemFiles implements FileOperations {
         return names;
     }
 
-    /** A pipe would keep its reader for ever, so the kind is looked at before; a look that fails leaves it to the open. */
+    /**
+     * Checks the file's type first, because a named pipe would block forever. If the check fails, opens the file
+     * anyway.
+     */
     @Override
     public byte @Nullable [] read(Path file, int limit) throws IOException {
         if (isSomethingElse(file)) {

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file names of the terms in one directory: {@code term-7.json}, or {@code 7.json} in format 1. A directory in format 1
- * keeps its names, so that old and new instances compete for the same file. Thread-safe.
+ * The file names of the terms in one directory: {@code term-7.json}, or {@code 7.json} in format 1. A directory in
+ * format 1 keeps its names, so that old and new instances compete for the same file. Thread-safe.
  */
 final class TermNames {
     static final Pattern FORMAT_1 = Pattern.compile("([1-9][0-9]{0,18})\\.json");

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates and replaces files of one directory as wholes: nobody ever sees a part of one, where the file system has links.
- * Each write goes to a temporary file first, whose name tells the epoch that it is for. Safe for use by several threads.
+ * Creates and replaces the files of one directory atomically. If the file system has hard links, a reader never sees a
+ * partial file. Each write first goes to a temporary file, whose name contains the epoch. Thread-safe.
  */
 final class WholeFiles {
     private static final Logger LOG = LoggerFactory.getLogger(WholeFiles.class);
@@ -30,15 +30,15 @@ final class WholeFiles {
         this.files = files;
     }
 
-    /** Whether a name is that of a temporary file for an epoch up to this one. */
+    /** Whether the name belongs to a temporary file of the given epoch or a lower one. */
     static boolean isTemporaryUpTo(long epoch, String name) {
         Matcher matcher = TEMPORARY.matcher(name);
         return matcher.matches() && Long.parseLong(matcher.group(1)) <= epoch;
     }
 
     /**
-     * Replaces a file that nobody else writes. A rename that was reported as failed may still be under way; it can land on a
-     * later one only while its source is there.
+     * Replaces a file that has no other writer. A rename that was reported as failed may still complete, and overwrite
+     * a later write. To prevent that, this method first deletes the sources of such renames.
      */
     void replace(long epoch, Path name, byte[] contents) throws IOException {
         for (Iterator<Path> earlier = perhapsUnderWay.iterator(); earlier.hasNext(); earlier.remove()) {
@@ -57,9 +57,10 @@ final class WholeFiles {
     }
 
     /**
-     * Links a complete file to a name that nobody has yet; false where another has it. A link that fails in any way may have
-     * happened: the very bytes read back mean that it did. Where nothing has the name, links may not be possible here: then
-     * only a clean exclusive create has won.
+     * Creates a file by linking a complete temporary file. Returns false if another writer has created the file.
+     *
+     * <p>A link that was reported as failed may have succeeded, so the file is read back and compared. Without hard
+     * links, the file is created exclusively. That counts only if it reports no error.
      */
     boolean create(long epoch, Path name, byte[] contents) throws IOException {
         Path temporary = temporary(epoch);
@@ -87,7 +88,7 @@ final class WholeFiles {
         }
     }
 
-    /** Where links are possible none is made without: an exclusive create can be torn, and leave a part of the contents. */
+    /** Checks for hard links. An exclusive create is only the fallback, because a crash can leave a partial file. */
     private boolean canLink(Path temporary) {
         Path probe = temporary(0);
         try {
@@ -105,7 +106,7 @@ final class WholeFiles {
         return directory.resolve("." + epoch + "." + UUID.randomUUID() + ".tmp");
     }
 
-    /** A temporary file that stays is harmless: its name is never used again, and a later clean-up finds it. */
+    /** Tries to delete a temporary file. Its name is never reused, and a later cleanup deletes it if this fails. */
     private boolean discard(Path temporary) {
         try {
             files.delete(temporary);

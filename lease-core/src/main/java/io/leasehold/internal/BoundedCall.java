@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A call to a server that ends in time, whatever the client's library and the network do. The time-outs of libraries do not
- * see to that: one ends with the headers of an answer, another begins anew with each piece that comes.
+ * Limits the total wait for a call to a server. The timeouts of client libraries aren't enough: some end with the
+ * response's headers, and others restart with each chunk.
  */
 public final class BoundedCall {
     private static final Logger LOG = LoggerFactory.getLogger(BoundedCall.class);
@@ -21,16 +21,16 @@ public final class BoundedCall {
     private BoundedCall() {}
 
     /**
-     * Runs a call on another thread and waits for it. A call that is given up goes on until the library returns.
+     * Runs a call on another thread, and waits for it. An abandoned call continues until the library returns.
      *
-     * @param <T> the type of the answer
-     * @param call the call; interrupts of the caller reach it only by way of {@code giveUp}
-     * @param limit how long it is waited for
-     * @param giveUp makes a call return that nobody waits for any more, if it can; runs on a third thread, and may wait
-     * @return the answer
-     * @throws TimeoutException when it did not come within the limit
-     * @throws InterruptedException when the caller was interrupted, before or meanwhile; nothing was begun if before
-     * @throws ExecutionException when the call threw its cause
+     * @param <T> the type of the result
+     * @param call the call. An interrupt of the caller reaches it only through {@code giveUp}
+     * @param limit the longest time to wait
+     * @param giveUp tries to end an abandoned call. It runs on a third thread, and may block
+     * @return the result
+     * @throws TimeoutException if the call hasn't returned within the limit
+     * @throws InterruptedException if the caller is interrupted. If it already was on entry, the call isn't started
+     * @throws ExecutionException if the call has thrown an exception
      */
     public static <T extends @Nullable Object> T run(Callable<T> call, Duration limit, Consumer<Future<T>> giveUp)
             throws TimeoutException, InterruptedException, ExecutionException {

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Decides which failures of a streak are logged: the first one with each cause. The very first is often only a timeout, and a
- * later one names the real cause. Thread-safe.
+ * Decides which failures of a streak are logged: the first one with each cause. The very first is often only a timeout,
+ * and a later one names the real cause. Thread-safe.
  */
 public final class FailureCauses {
     /** Request ids, ports, epochs and times don't make a new cause. An HTTP status does. */
@@ -15,7 +15,10 @@ public final class FailureCauses {
 
     private static final int REMEMBERED = 8;
 
-    /** After so many causes, the messages probably vary at random. Then at most one in this many failures is logged. */
+    /**
+     * Once {@link #REMEMBERED} causes are known, the messages probably vary at random. At most one in this many
+     * failures is then logged.
+     */
     private static final int THROTTLE = 64;
 
     private final Set<String> causes = new LinkedHashSet<>();

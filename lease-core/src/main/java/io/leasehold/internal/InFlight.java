@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Counts running work, so that a thread can wait until it has finished. Thread-safe.
  *
- * <p>An interrupt doesn't end a wait, because the caller would conclude that the work has finished. The interrupt flag stays set.
+ * <p>An interrupt doesn't end a wait, because the caller would conclude that the work has finished. The interrupt flag
+ * stays set.
  */
 public final class InFlight {
     private int count;

@@ -4,8 +4,8 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The monotonic clock and the wall clock. Elapsed time is the larger of their two differences, because the monotonic clock
- * stops while a machine is suspended, and the wall clock can be set back.
+ * The monotonic clock and the wall clock. Elapsed time is the larger of their two differences, because the monotonic
+ * clock stops while a machine is suspended, and the wall clock can be set back.
  */
 public interface LeaseClock {
 

@@ -17,7 +17,7 @@ public final class MemberNames {
         return name.endsWith("-0");
     }
 
-    /** What the names of all members begin with, including the hyphen. */
+    /** Returns the common prefix of all members' names, including the hyphen. */
     public static String prefix(String first) {
         return isFirst(first) ? first.substring(0, first.length() - 1) : first + "-";
     }
@@ -27,7 +27,7 @@ public final class MemberNames {
         return prefix(first) + "partition#" + number;
     }
 
-    /** Empty if the name isn't that of a member. */
+    /** Returns the member's number, or empty if the name isn't that of a member. */
     public static OptionalInt number(String first, String name) {
         String prefix = prefix(first);
         String suffix = name.startsWith(prefix) ? name.substring(prefix.length()) : "";

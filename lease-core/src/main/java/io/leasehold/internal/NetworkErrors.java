@@ -4,7 +4,10 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import javax.net.ssl.SSLException;
 
-/** Finds the network error that a library has wrapped. Other causes stay out of messages, because they may quote stored data. */
+/**
+ * Finds the network error that a library has wrapped. Other causes stay out of messages, because they may quote stored
+ * data.
+ */
 public final class NetworkErrors {
     /** Causes can form a cycle. */
     private static final int DEEPEST = 16;

@@ -5,8 +5,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns a server's client. While suspended, it has a client only as long as a call or a watch uses one. So a suspension leaves no
- * connection open. Calls still work, but each may have to wait for a new client. Thread-safe.
+ * Owns a server's client. While suspended, it has a client only as long as a call or a watch uses one. So a suspension
+ * leaves no connection open. Calls still work, but each may have to wait for a new client. Thread-safe.
  *
  * @param <C> the type of the client
  */

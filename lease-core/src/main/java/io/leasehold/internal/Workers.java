@@ -11,14 +11,17 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The threads of this process for work that may block, such as a call to a store or to a listener. All leases share them. */
+/**
+ * The threads of this process for work that may block, such as a call to a store or to a listener. All leases share
+ * them.
+ */
 public final class Workers {
     private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
     private static final long IDLE_S = 3;
 
     /**
-     * As many threads as there is work at once; each ends when it has had nothing to do for a few seconds. Refuses work only
-     * where no thread can be started, and then has not taken it.
+     * An unbounded pool whose threads end after a few idle seconds. A submission fails only if no thread can be
+     * started, and its task then never runs.
      */
     public static final ExecutorService SHARED = new ThreadPoolExecutor(
             0, Integer.MAX_VALUE, IDLE_S, TimeUnit.SECONDS, new SynchronousQueue<>(), daemons("lease-worker"));
@@ -28,10 +31,10 @@ public final class Workers {
     private Workers() {}
 
     /**
-     * Repeats a round on this thread until it returns false. What a round throws does not end the thread. The first failure
-     * of a streak is logged. The next round has to make up for a failed one.
+     * Runs a round on this thread until it returns false. An exception doesn't end the loop, and only the first of a
+     * streak is logged. The next round has to make up for a failed one.
      *
-     * @param round what is repeated; waits by itself
+     * @param round one iteration, which must block while it has no work
      */
     public static void repeat(BooleanSupplier round) {
         boolean goesOn = true;
@@ -47,7 +50,7 @@ public final class Workers {
         }
     }
 
-    /** With no memory left, even a log line fails. */
+    /** Returns false if logging fails too, as it does on a full heap. */
     private static boolean tryLog(Throwable failure) {
         try {
             LOG.error("A background task of Leasehold failed; retrying", failure);
@@ -58,11 +61,11 @@ public final class Workers {
     }
 
     /**
-     * Makes threads that do not keep the process alive, and that inherit nothing from the thread that happens to need the
-     * first one.
+     * Creates a factory of daemon threads. A new thread takes the context class loader of the thread that creates it,
+     * but none of its inheritable thread-local values.
      *
-     * @param name what their names begin with
-     * @return a factory
+     * @param name the prefix of the threads' names
+     * @return the factory
      */
     public static ThreadFactory daemons(String name) {
         AtomicInteger number = new AtomicInteger();

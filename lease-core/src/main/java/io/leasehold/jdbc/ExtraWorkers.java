@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Borrows further connections while several partitions call the database at once, so that their commits don't wait for each
- * other's flush. The workers share the queue of the {@link SessionExecutor}, so no call depends on them. Thread-safe.
+ * Borrows further connections while several partitions call the database at once, so that their commits don't wait for
+ * each other's flush. The workers share the queue of the {@link SessionExecutor}, so no call depends on them.
+ * Thread-safe.
  */
 final class ExtraWorkers {
     private static final Logger LOG = LoggerFactory.getLogger(ExtraWorkers.class);
@@ -31,7 +32,9 @@ final class ExtraWorkers {
     private boolean connecting;
     private int connected;
 
-    /** @param afterWorker runs when a worker takes no more tasks, and has to provide for those that are still queued */
+    /**
+     * @param afterWorker runs when a worker stops taking tasks, and must ensure that the queued tasks still run
+     */
     ExtraWorkers(BlockingQueue<SessionTask<?>> queue, Callable<Session> connect, Runnable afterWorker) {
         this.queue = queue;
         this.connect = connect;
@@ -55,9 +58,11 @@ final class ExtraWorkers {
     }
 
     /**
-     * One worker connects at a time, so an exhausted pool blocks only one.
+     * Starts a worker if the callers need one. Only one worker connects at a time, so an exhausted pool blocks only one
+     * thread.
      *
-     * @param stalled whether a call has waited for long; otherwise one caller is left to the kept connection
+     * @param stalled whether a call has waited too long. If not, the executor's own connection serves one of the
+     *     callers
      */
     synchronized void startIfNeeded(boolean stalled) {
         if (!connecting && workers.size() < Math.min(stalled ? callers : callers - 1, MAX_WORKERS)) {

@@ -4,13 +4,16 @@ import java.sql.SQLException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The rules for a lease table that release 29346d7 created or still writes. It knows no state, process and terms. */
+/**
+ * The rules for a lease table that was created in format 1, or that an old instance still writes. Format 1 lacks the
+ * columns {@code state}, {@code process} and {@code terms}.
+ */
 final class Format1Table {
     private static final Pattern EPOCH = Pattern.compile("([0-9]+)\t");
 
     private Format1Table() {}
 
-    /** Whether the table has the columns of that release. False if that is unknown. */
+    /** Whether the table has the columns of format 1. Returns false if that is unknown. */
     static boolean exists(String table, SessionExecutor sessions) {
         try {
             return sessions.call(session -> session.execute("select name, epoch, sequence, holder, claim, ttl,"
@@ -29,8 +32,8 @@ final class Format1Table {
     }
 
     /**
-     * Whether the column {@code process} may name an earlier leader, whose exit must not end the current term. A claim in
-     * format 1 changes neither that column nor the terms, so the last line of the terms has another epoch.
+     * Whether the column {@code process} may name an earlier leader, whose exit must not end the current term. A claim
+     * in format 1 changes neither that column nor the terms, so the last line of the terms has another epoch.
      */
     static boolean hasStaleProcess(long epoch, String terms) {
         Matcher last = EPOCH.matcher(terms.substring(terms.lastIndexOf('\n') + 1));

@@ -27,14 +27,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A lease in one row of a table. A claim inserts the row, or updates it on the condition that every column still is what
- * was read; a renew and a release are such updates too. Each is one statement that commits by itself, on a connection and a
- * thread of {@link SessionExecutor}: never part of a transaction of the application, as long as the data source gives each caller a
- * connection of its own.
+ * Stores a lease in one row of a table. Thread-safe.
  *
- * <p>What is needed of the database: a row that is committed stays, and every contender reads and writes at the primary.
- * After a fail-over to a replica that had not yet received the last writes, the lease may go back to an older row; only a
- * state store that did not lose writes then keeps epochs rising. Safe for use by several threads.
+ * <p>The first claim inserts the row. Every other write updates it on condition that it is unchanged. Each write is one
+ * auto-commit statement on one of Leasehold's threads. It is never part of an application's transaction, provided that
+ * the data source gives each caller its own connection.
+ *
+ * <p>The database must keep committed rows, and all instances must read and write on the primary. A failover to a
+ * lagging replica can restore an older row. The epochs then keep rising only if the state store has lost no writes.
  */
 public final class JdbcLeaseStore extends ConditionalLeaseStore {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcLeaseStore.class);
@@ -213,12 +213,12 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         });
     }
 
-    /** Sets parameters; returns the next one's number. */
+    /** Binds parameters, and returns the index of the next one. */
     private interface Binding {
         int bind(PreparedStatement statement) throws SQLException;
     }
 
-    /** One statement, which tells of a hand-over in the same commit. */
+    /** Runs a write. For a hand-over, the same statement also notifies the standbys if notifications are in use. */
     private boolean execute(Session session, String sql, boolean handOver, Binding binding) throws SQLException {
         String notifying = handOver ? notifications.withNotify(sql) : null;
         if (notifying == null) {
@@ -256,7 +256,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         return "jdbc:" + table + "/" + name;
     }
 
-    /** Gives the connection back if no other lease is open. Later calls work, and keep none. */
+    /** Returns the connection to the pool if no other lease is open. Later calls still work, but don't keep it. */
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {

@@ -22,19 +22,20 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a lease in one row of a table, fenced by epoch. Opening an epoch and every commit replace the row by one
- * statement that commits by itself, on the condition that the row still is what the writer left there. So a commit of several
- * entries is atomic, and none of a lower epoch is acknowledged after a higher one was opened. A commit can also be part of a
- * transaction of the application: see {@link Database}.
+ * Stores the state of a lease in one row of a table, fenced by epoch. Thread-safe.
  *
- * <p>The whole state is one text: it may have 16 MiB, and on MariaDB and MySQL at most half of
- * {@code max_allowed_packet}. Safe for use by several threads.
+ * <p>Opening an epoch and committing each replace the row with one auto-commit statement, on condition that the row is
+ * unchanged. A commit of several entries is therefore atomic, and no commit is acknowledged after a higher epoch has
+ * been opened. A commit can also be part of an application's transaction: see {@link Database}.
+ *
+ * <p>The whole state is one text of at most 16 MiB. On MariaDB and MySQL, it is also limited to half of
+ * {@code max_allowed_packet}.
  */
 public final class JdbcStateStore extends ConditionalStateStore {
     private static final String COLUMNS = "name, lease_id, holder, epoch, sequence, entries";
     private static final int NAME_LENGTH = 200;
     private static final int HIGHEST_PARTITION = 9_999;
-    /** Shorter entries cost less to transfer than to compare. */
+    /** The size in bytes from which entries are cached. Smaller entries cost less to transfer than to compare. */
     private static final int LARGE_ENTRIES = 1024;
 
     /** Entries that were read, and the digest of their text. */
@@ -48,7 +49,10 @@ public final class JdbcStateStore extends ConditionalStateStore {
     private final SessionExecutor sessions;
     private final Remedies remedies;
     private volatile @Nullable Cached cached;
-    /** As it was before the term opened. A fence must not rely on an index that a takeover may have preceded. */
+    /**
+     * The dialect as it was adapted before the term opened. A fence must not rely on an index that was created later,
+     * because a takeover may have happened before the index existed.
+     */
     private volatile @Nullable Dialect termDialect;
 
     JdbcStateStore(StateTable shared, String name, boolean isPartition) {
@@ -75,7 +79,10 @@ public final class JdbcStateStore extends ConditionalStateStore {
         return (JdbcStateStore) new JdbcStores(dataSource, options.toOptions()).state(leaseName);
     }
 
-    /** A row of the same table. Empty for every number if the name of the highest partition wouldn't fit its column. */
+    /**
+     * Returns a store for another row of the same table. The result is empty for all partitions if the name of the
+     * highest one wouldn't fit its column.
+     */
     @Override
     public Optional<StateStore> partition(int number) {
         String longest = MemberNames.partition(name, Math.max(number, HIGHEST_PARTITION));
@@ -135,7 +142,9 @@ public final class JdbcStateStore extends ConditionalStateStore {
         return read(statement, null);
     }
 
-    /** @param known what a null in the column {@code entries} stands for */
+    /**
+     * @param known the entries to use if the query has omitted them as unchanged
+     */
     private Optional<StateRecord> read(PreparedStatement statement, @Nullable Cached known) throws SQLException {
         try (ResultSet result = statement.executeQuery()) {
             if (!result.next()) {
@@ -295,8 +304,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
     }
 
     /**
-     * Drivers quote the values that they could not store. Only failures of the connection, and those of which it is known
-     * what to do, are told in their own words; the others by their code alone.
+     * Translates a failure without revealing the state's values, which drivers quote in their messages. It reports only
+     * the error codes, unless the failure has a known remedy or is known to quote no values.
      */
     StateStoreException failure(String what, SQLException cause) {
         String prefix = "The state at " + location() + " " + what + ": ";

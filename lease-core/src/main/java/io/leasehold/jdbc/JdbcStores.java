@@ -6,33 +6,35 @@ import java.time.Duration;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
-/** Leases and their states in two tables of a database. Connects to nothing before it has to. Safe for use by several threads. */
+/** Creates stores for leases and their states in two tables of a database. Connects on first use. Thread-safe. */
 public final class JdbcStores {
     /**
-     * Which tables hold leases and states, and how long a statement may take. Immutable.
+     * The table names and the statement timeout. Immutable.
      *
-     * @param leaseTable the table of leases: letters, digits and underscores, after a schema and a dot where one is needed
-     * @param stateTable the table of states, likewise
-     * @param timeout how long a statement may take, at least a millisecond; shorter than the renew interval. An answer that
-     *     comes in pieces may take twice as long, with the time to get a connection
-     * @param notices whether to notify standbys of a hand-over with PostgreSQL's NOTIFY; without effect elsewhere
+     * @param leaseTable the table of leases, as {@code table} or {@code schema.table}. A name consists of letters,
+     *     digits and underscores
+     * @param stateTable the table of states, in the same form
+     * @param timeout the timeout of a statement, from 1 ms to one day. Keep it below the renew interval. With the wait
+     *     for a connection and a slow reply, an attempt can take twice as long
+     * @param notices whether to notify standbys of a hand-over with PostgreSQL's {@code NOTIFY}. Other databases ignore
+     *     it
      */
     public record Options(String leaseTable, String stateTable, Duration timeout, boolean notices) {
 
         private static final Pattern TABLE = Pattern.compile("([A-Za-z_]\\w{0,62}\\.)?[A-Za-z_]\\w{0,62}");
 
-        /** The tables {@code lease} and {@code lease_state}, two seconds a statement, and notices. */
+        /** The tables {@code lease} and {@code lease_state}, a timeout of two seconds, and notifications turned on. */
         public static final Options DEFAULTS = new Options("lease", "lease_state", Duration.ofSeconds(2), true);
 
         /**
-         * Checks every value.
+         * Validates the options.
          *
          * @param leaseTable the table of leases
          * @param stateTable the table of states
          * @param timeout how long a statement may take
          * @param notices whether to notify standbys of a hand-over with PostgreSQL's NOTIFY
-         * @throws IllegalArgumentException when a table's name is no plain name, both are one, or the time-out is no positive
-         *     number of milliseconds
+         * @throws IllegalArgumentException if a table name is invalid, both names are equal, or the timeout is out of
+         *     range
          */
         public Options {
             requireTable(leaseTable);
@@ -55,12 +57,14 @@ public final class JdbcStores {
             }
         }
 
-        /** What counts for sockets. */
+        /** Returns the network timeout. */
         int timeoutMs() {
             return (int) timeout.toMillis();
         }
 
-        /** Whole seconds that pass before the time-out of the socket where there are any; 0 would mean for ever. */
+        /**
+         * Returns the query timeout, below the network timeout if possible. It is at least 1, because 0 disables it.
+         */
         int timeoutSeconds() {
             return Math.max(1, (timeoutMs() - 1) / 1000);
         }
@@ -73,11 +77,11 @@ public final class JdbcStores {
     private final StateTable states;
 
     /**
-     * Names a database.
+     * Creates the stores without I/O.
      *
-     * @param dataSource gives the connections. All leases and states of this object share one of them, and borrow a few more
-     *     while it is not enough
-     * @param options the tables, and how long a statement may take
+     * @param dataSource the source of connections. All leases and states of this object share one connection, and
+     *     borrow more while one isn't enough
+     * @param options the table names and the statement timeout
      */
     public JdbcStores(DataSource dataSource, Options options) {
         this.options = options;
@@ -87,7 +91,7 @@ public final class JdbcStores {
     }
 
     /**
-     * A lease. One connection is kept until all leases of this object are closed.
+     * Creates the store of a lease. One connection stays borrowed until all leases of this object are closed.
      *
      * @param name the lease's name
      * @return its store
@@ -97,7 +101,7 @@ public final class JdbcStores {
     }
 
     /**
-     * The state of a lease.
+     * Creates the store of a lease's state.
      *
      * @param name the lease's name
      * @return the store of its state

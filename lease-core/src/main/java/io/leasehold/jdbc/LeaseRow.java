@@ -14,10 +14,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the columns of a lease's row hold, whether that can be understood or not; with or without the last terms, which are
- * for people. Immutable.
- */
+/** The raw column values of a lease's row, which may be invalid. The history of terms is optional. Immutable. */
 final class LeaseRow {
     private static final List<String> COLUMNS = List.of(
             "epoch", "sequence", "holder", "claim", "ttl", "expires_at", "released", "state", "process", "terms");
@@ -51,7 +48,7 @@ final class LeaseRow {
         return COLUMNS.stream().filter(column -> !RENEWED.contains(column)).collect(Collectors.joining(", "));
     }
 
-    /** This row with the {@link #renewedColumns()} of the result. */
+    /** Copies this row, and takes the {@link #renewedColumns()} from the result set. */
     LeaseRow renewed(ResultSet result) throws SQLException {
         List<@Nullable String> renewed = new ArrayList<>(values);
         for (String column : RENEWED) {
@@ -60,7 +57,7 @@ final class LeaseRow {
         return checked(renewed);
     }
 
-    /** The columns of this row, to be set. */
+    /** Returns the assignments for the {@code set} clause of an update. */
     String assignments() {
         return COLUMNS.subList(0, values.size()).stream()
                 .map(column -> column + " = ?")
@@ -112,7 +109,7 @@ final class LeaseRow {
         }
     }
 
-    /** From the text that {@link #contents()} made, so without the last terms. */
+    /** Parses the result of {@link #contents()}, which lacks the history of terms. */
     static LeaseRow parse(String contents) {
         List<@Nullable String> values = new ArrayList<>();
         int at = 0;
@@ -130,7 +127,7 @@ final class LeaseRow {
         return new LeaseRow(values);
     }
 
-    /** All columns but the last terms as one text; two rows have equal texts only where each of these columns is equal. */
+    /** Encodes all columns except the history. Two rows have equal texts only if all these columns are equal. */
     String contents() {
         StringBuilder text = new StringBuilder();
         for (String value : values.subList(0, TERMS)) {
@@ -139,7 +136,7 @@ final class LeaseRow {
         return text.toString();
     }
 
-    /** The condition that the row still is this one. */
+    /** Returns the SQL condition that the stored row still equals this one. */
     String condition() {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < values.size(); i++) {
@@ -148,7 +145,7 @@ final class LeaseRow {
         return text.toString();
     }
 
-    /** Binds the columns that are not null, from a parameter on; returns the parameter after them. */
+    /** Binds the non-null columns, starting at the index {@code first}. Returns the index of the next parameter. */
     int bind(PreparedStatement statement, int first) throws SQLException {
         int parameter = first;
         for (int i = 0; i < values.size(); i++) {
@@ -162,13 +159,13 @@ final class LeaseRow {
         return parameter;
     }
 
-    /** The epoch counts however garbled the rest is; 0 where the column holds no epoch. */
+    /** Returns the epoch even if the other columns are damaged, or 0 if the epoch itself is invalid. */
     long epoch() {
         String epoch = values.get(0);
         return epoch == null ? 0 : Math.max(0, Long.parseLong(epoch));
     }
 
-    /** The row as a term of the lease; null where it is none. */
+    /** Parses the row. Returns null if it isn't a valid record. */
     @Nullable
     LeaseRecord record() {
         String released = values.get(6);

@@ -13,11 +13,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queries for many leases at once. A poll transfers only the columns that a renewal changes, and a digest of the others.
- * The server computes the digest, so a poll also sees an edit by hand.
+ * The queries for many leases at once. A poll transfers only the columns that a renewal changes, and a digest of the
+ * others. The server computes the digest, so a poll also sees an edit by hand.
  */
 final class LeaseTable {
-    /** A row, and the digest of the columns that a renewal leaves unchanged; null if the server computes none. */
+    /**
+     * A row, and the digest of the columns that a renewal doesn't change. The digest is null if the server has none.
+     */
     record Polled(LeaseRow row, @Nullable String digest) {}
 
     private interface RowReader {
@@ -33,7 +35,8 @@ final class LeaseTable {
     }
 
     /**
-     * Returns the rows that exist. Takes a second statement only for rows that are new or changed by more than a renewal.
+     * Returns the rows that exist. Takes a second statement only for rows that are new or changed by more than a
+     * renewal.
      *
      * @param known the result of earlier polls
      */

@@ -8,8 +8,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Announces hand-overs, if the database has {@link Notices}. All leases share one channel, and the payload is the lease's
- * location. Only a process that has subscribed sends notifications. Thread-safe.
+ * Announces hand-overs, if the database has {@link Notices}. All leases share one channel, and the payload is the
+ * lease's location. Only a process that has subscribed sends notifications. Thread-safe.
  */
 final class Notifications {
     private static final String CHANNEL = "leasehold";
@@ -20,8 +20,8 @@ final class Notifications {
     private volatile @Nullable Notices subscribed;
 
     /**
-     * Wraps a statement so that it notifies and returns one row if it writes. The location is the last parameter. Null unless
-     * this process has subscribed.
+     * Wraps a statement so that it notifies and returns one row if it writes. The location is the last parameter. Null
+     * unless this process has subscribed.
      */
     @Nullable
     String withNotify(String sql) {
@@ -35,7 +35,9 @@ final class Notifications {
         return () -> watches.remove(watch);
     }
 
-    /** Subscribes the session, or dispatches the notifications that it has received. Returns false if it did neither. */
+    /**
+     * Subscribes the session, or dispatches the notifications that it has received. Returns false if it did neither.
+     */
     boolean poll(Session session) throws SQLException {
         Notices notices = watches.isEmpty() ? null : session.notices();
         if (notices == null) {
@@ -52,7 +54,10 @@ final class Notifications {
         return true;
     }
 
-    /** The channel for a session that replaces another one; null for none. It misses no notification, so no watch is called. */
+    /**
+     * Returns the channel for a session that replaces another one, or null if there is no subscription. The two
+     * sessions overlap, so no notification is lost and the watches needn't be called.
+     */
     @Nullable
     String channelToResume() {
         return subscribed == null ? null : CHANNEL;

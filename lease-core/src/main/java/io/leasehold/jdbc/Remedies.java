@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What to do about a failure of the database. An application that waits says it, and so does one that doesn't start. */
+/** The remedies for database failures. They appear in retry warnings and in startup failures. */
 @SuppressWarnings("deprecation")
 final class Remedies {
     private final String table;
@@ -28,9 +28,9 @@ final class Remedies {
     }
 
     /**
-     * Tells failures apart that only a person can mend, by a change in the database.
+     * Throws if the failure needs a change in the database.
      *
-     * @throws LeaseConfigurationException where this is such a failure
+     * @throws LeaseConfigurationException if the table, a column or a permission is missing
      */
     void requireSuitable(SQLException failure, String what) {
         SqlFailure kind = SqlFailure.of(failure);
@@ -43,7 +43,7 @@ final class Remedies {
         }
     }
 
-    /** Null where the failure has to speak for itself. */
+    /** Returns the remedy for a failure, or null if none is known. */
     @Nullable
     String of(SQLException failure) {
         return switch (SqlFailure.of(failure)) {

@@ -39,7 +39,7 @@ final class Session implements SqlSession, AutoCloseable {
     }
 
     /**
-     * May take a round trip to the database. Returns the connection to the pool if it fails.
+     * Prepares the connection, which may take a round trip. Returns the connection to the pool after a failure.
      *
      * @param channel a channel to {@link #listen} to within that round trip; null for none
      */
@@ -83,7 +83,7 @@ final class Session implements SqlSession, AutoCloseable {
         }
     }
 
-    /** Null if the database or its driver has none. */
+    /** Returns null if the database or its driver doesn't support notifications. */
     @Nullable
     Notices notices() throws SQLException {
         return driver.notices(connection);

@@ -26,11 +26,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the statements of all leases and states of one {@link JdbcStores}. Thread-safe.
  *
- * <p>Calls wait in a queue, and a worker with one connection runs them in order. If the queue stalls, because a statement
- * hangs or waits for a lock, another worker starts. While a lease is open, one worker keeps its connection, so that an
- * exhausted pool can't prevent a renewal. That worker is replaced regularly, so that the pool can retire the connection.
+ * <p>Calls wait in a queue, and a worker with one connection runs them in order. If the queue stalls, because a
+ * statement hangs or waits for a lock, another worker starts. While a lease is open, one worker keeps its connection,
+ * so that an exhausted pool can't prevent a renewal. That worker is replaced regularly, so that the pool can retire the
+ * connection.
  *
- * <p>The calls of partitions queue behind all others. While several of them wait, {@link ExtraWorkers} help with the queue.
+ * <p>The calls of partitions queue behind all others. While several of them wait, {@link ExtraWorkers} help with the
+ * queue.
  */
 final class SessionExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(SessionExecutor.class);
@@ -38,10 +40,12 @@ final class SessionExecutor {
     /** A statement that lost a conflict wrote nothing, and usually succeeds the next time. */
     private static final int MAX_ATTEMPTS = 4;
 
-    /** Includes workers that hang, so a pool or a driver that never answers takes no more threads. */
+    /** The limit includes blocked workers, so that a hanging pool or driver can't use up more threads. */
     private static final int MAX_WORKERS = 4;
 
-    /** Enough to discard the stale connections of a usual pool, and too few to flood a database that stays read-only. */
+    /**
+     * Enough to discard the stale connections of a usual pool, and too few to flood a database that stays read-only.
+     */
     private static final int RECONNECTS_PER_PERIOD = 32;
 
     private static final int MIN_PERIOD_MS = 1000;
@@ -57,7 +61,7 @@ final class SessionExecutor {
     private final List<Worker> workers = new ArrayList<>();
     private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
     private volatile @Nullable Dialect dialect;
-    /** Why the last attempt to connect has failed; null if it hasn't. */
+    /** The failure of the last attempt to connect, or null if that attempt succeeded. */
     private volatile @Nullable Throwable refusal;
 
     private int openLeases;
@@ -207,7 +211,10 @@ final class SessionExecutor {
         }
     }
 
-    /** A pool keeps trying for longer than a call waits, and then wraps the driver's exception. */
+    /**
+     * Describes the last failure to connect. A pool retries for longer than a call waits, so only later calls can
+     * report the driver's exception, which the pool wraps.
+     */
     private String describeRefusal() {
         Throwable last = refusal;
         return last == null
@@ -310,8 +317,8 @@ final class SessionExecutor {
     }
 
     /**
-     * A thread with a connection. No transaction of the application is bound to it. It is never interrupted, because an embedded
-     * database would close its files.
+     * A thread with a connection. No transaction of the application is bound to it. It is never interrupted, because an
+     * embedded database would close its files.
      */
     private final class Worker implements Runnable {
         private static final int SHORT_WAIT_MS = 50;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One statement and its result. Unlike a {@code FutureTask}, it is cancelled by aborting its connection. */
 final class SessionTask<T extends @Nullable Object> {
-    /** Partitions come last, so that no number of commits delays a renewal. Otherwise, the first to arrive is the first to run. */
+    /** Runs tasks in order of arrival, but those of partitions last, so that their commits can't delay a renewal. */
     static final Comparator<SessionTask<?>> ORDER = Comparator.<SessionTask<?>, Boolean>comparing(
                     task -> task.forPartition)
             .thenComparingLong(task -> task.arrival);

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** What all states of one {@link JdbcStores} share, so that the state of a partition costs little. Thread-safe. */
+/** The resources that all states of one {@link JdbcStores} share, so that a partition's state is cheap. Thread-safe. */
 final class StateTable {
     private static final long SIZE_LIMIT = 16L * 1024 * 1024;
 
@@ -28,7 +28,7 @@ final class StateTable {
     /**
      * Adapts the dialect for a term that is about to open.
      *
-     * @param mayReuse whether what an earlier term has found is good enough
+     * @param mayReuse whether the result for an earlier term may be reused
      */
     Dialect adapt(Session session, Dialect dialect, boolean mayReuse) throws SQLException {
         Dialect known = adapted;

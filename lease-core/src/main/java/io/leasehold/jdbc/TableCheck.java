@@ -36,7 +36,10 @@ final class TableCheck {
         checked.add(table);
     }
 
-    /** Refuses a row whose name isn't exactly the one asked for: two names that are equal to a collation would share a lease. */
+    /**
+     * Refuses a row whose name differs from the requested one. Otherwise two names that the collation treats as equal
+     * would share a lease.
+     */
     static void requireExactName(String name, ResultSet row, String table) throws SQLException {
         String found = row.getString("name");
         if (!name.equals(found)) {

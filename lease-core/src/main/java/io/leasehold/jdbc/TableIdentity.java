@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes the state table on the connection of a transaction. URLs can't tell that: two may name one database, and one may
- * lead to several schemas. Only the catalog is queried, because on PostgreSQL a missing table would abort the transaction.
- * Thread-safe.
+ * Recognizes the state table on the connection of a transaction. Comparing URLs isn't enough: two URLs may name the
+ * same database, and one URL may lead to several schemas. Only the catalog is queried, because on PostgreSQL a missing
+ * table would abort the transaction. Thread-safe.
  */
 final class TableIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(TableIdentity.class);
@@ -44,7 +44,7 @@ final class TableIdentity {
         return other.isPresent() && isOwn(query, other);
     }
 
-    /** To be called before a term opens. A server may hide its catalog, and that must not keep the term from beginning. */
+    /** Reads the table's identity before a term opens. The term begins even if the server hides its catalog. */
     void lookUp(Session session, Dialect dialect) throws SQLException {
         String query = dialect.tableIdentity();
         try {
@@ -60,10 +60,15 @@ final class TableIdentity {
     }
 
     /**
-     * Whether there is proof that the connection doesn't reach the state. In case of doubt, its transaction has to try the
-     * fence, and fails if it was wrong. That applies if the lease's own connection doesn't find the table either, and if only a
-     * privilege is missing. It also applies to a copy of the state. That may be on a former primary, which must not take rows
-     * without their checkpoint.
+     * Whether there is proof that the connection doesn't reach the state. Without proof, its transaction has to try the
+     * fence, and fails if the state isn't there. These cases are no proof:
+     *
+     * <ul>
+     *   <li>The lease's own connection doesn't find the table either.
+     *   <li>The connection only lacks a privilege.
+     *   <li>The connection finds a copy of the state. The copy may be on a former primary, which must not accept rows
+     *       without their checkpoint.
+     * </ul>
      */
     boolean leadsElsewhere(Connection connection, String state) throws SQLException {
         Dialect dialect = sessions.dialect();

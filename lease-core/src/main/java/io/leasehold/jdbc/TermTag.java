@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tags the transactions of one term, so that its successor can abort them. They can't commit any more, but while their process is
- * frozen they keep their locks, such as those on the keys that the successor has to insert. A timeout would also abort the slow
- * transactions of a healthy leader.
+ * Tags the transactions of one term, so that its successor can abort them. They can't commit any more, but while their
+ * process is frozen they keep their locks, such as those on the keys that the successor has to insert. A timeout would
+ * also abort the slow transactions of a healthy leader.
  */
 final class TermTag {
     private static final Logger LOG = LoggerFactory.getLogger(TermTag.class);
@@ -45,7 +45,9 @@ final class TermTag {
         }
     }
 
-    /** Closes the connections that have the tag. Only a transient failure is thrown, so that the takeover is retried. */
+    /**
+     * Closes the connections that have the tag. Only a transient failure is thrown, so that the takeover is retried.
+     */
     void abortTransactions(Session session) throws SQLException {
         try {
             int aborted = dialect.abortTagged(session, key);

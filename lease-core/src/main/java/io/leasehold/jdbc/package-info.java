@@ -1,9 +1,10 @@
 /**
- * A lease and its state in a database: one row each, in PostgreSQL, MySQL, MariaDB or H2.
+ * Leases and their states in PostgreSQL, MySQL, MariaDB or H2, with one row for each. Start with
+ * {@link io.leasehold.jdbc.JdbcStores}.
  *
- * <p>Every write is one statement on a connection of its own, committed by itself, on the condition of what was read. No
- * clock of a client or a server is in a condition, and times are stored as text in UTC. Only a commit of the state can be a
- * part of a transaction of the application, if that is asked for.
+ * <p>Writes are conditional on the row that was read, and run on connections that Leasehold borrows for itself. No
+ * condition depends on a clock, and times are stored as text in UTC. Only a commit of the state can join an
+ * application's transaction.
  */
 @NullMarked
 package io.leasehold.jdbc;

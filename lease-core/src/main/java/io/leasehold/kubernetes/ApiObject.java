@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One object of the API server, by its name. Each read and write is one request. Safe for use by several threads. */
+/** Reads and writes one named object on the API server, with one request for each operation. Thread-safe. */
 @SuppressWarnings("deprecation")
 final class ApiObject<T extends HasMetadata> {
     private static final Logger LOG = LoggerFactory.getLogger(ApiObject.class);
@@ -36,9 +36,9 @@ final class ApiObject<T extends HasMetadata> {
     private static final Set<Integer> CREATE_CONFLICTS = Set.of(HttpURLConnection.HTTP_CONFLICT);
     private static final Set<Integer> UPDATE_CONFLICTS =
             Set.of(HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND);
-    /** A refusal by a quota, a policy or a webhook. No Role helps against those. */
+    /** Matches a refusal by a quota, a policy or a webhook, which a Role can't fix. */
     private static final Pattern ADMISSION = Pattern.compile("exceeded quota|denied (the )?request");
-    /** Faults of the cluster that can last. Other reasons aren't shown, because they may quote the object. */
+    /** Matches cluster faults that can persist. Other reasons aren't shown, because they may quote the object. */
     private static final Pattern CLUSTER_FAULT = Pattern.compile("failed calling webhook|etcdserver: ");
 
     private final KubernetesStores api;
@@ -48,10 +48,10 @@ final class ApiObject<T extends HasMetadata> {
     private final String name;
 
     /**
-     * An object that may not exist.
+     * Refers to an object, which need not exist.
      *
-     * @param group the API group of the kind, empty for the core's
-     * @param plural the plural of the kind
+     * @param group the API group, or empty for the core group
+     * @param plural the resource's plural name, such as {@code leases}
      */
     ApiObject(
             KubernetesStores api,
@@ -70,7 +70,7 @@ final class ApiObject<T extends HasMetadata> {
         return kind.apply(client).inNamespace(api.namespace());
     }
 
-    /** The object; null where there is none. */
+    /** Returns the object, or null if it doesn't exist. */
     @Nullable
     T get() throws LeaseStoreException {
         return ask("get", Set.of(), client -> objects(client).withName(name).get());
@@ -85,7 +85,7 @@ final class ApiObject<T extends HasMetadata> {
                 client -> objects(client).list().getItems());
     }
 
-    /** The object as it was created; null where there is one already. */
+    /** Returns the created object, or null if the object already exists. */
     @Nullable
     T create(T object) throws LeaseStoreException {
         return ask(
@@ -95,8 +95,8 @@ final class ApiObject<T extends HasMetadata> {
     }
 
     /**
-     * The object as it was replaced; null where it is not the one that was read, or is gone. What was read carries its
-     * version and its uid: without the uid the server would create a Lease that was deleted anew.
+     * Returns the updated object, or null if it has changed or was deleted. The argument must carry the version and the
+     * uid that were read. Without the uid, the server would recreate a deleted Lease.
      */
     @Nullable
     T replace(T object) throws LeaseStoreException {
@@ -107,7 +107,8 @@ final class ApiObject<T extends HasMetadata> {
     }
 
     /**
-     * Checks that the object can be read and written, and writes nothing. The verb create is needed only if it is missing.
+     * Checks that the object can be read and written, and writes nothing. The verb {@code create} is needed only if the
+     * object is missing.
      *
      * @param blank a new object of this kind
      * @return the stored object, or null
@@ -135,7 +136,7 @@ final class ApiObject<T extends HasMetadata> {
         return found;
     }
 
-    /** An access review knows nothing of missing namespaces, quotas and admission policies. */
+    /** Finds the problems that an access review misses: a missing namespace, quotas and admission policies. */
     private void dryRun(@Nullable T found, T blank) throws LeaseStoreException {
         if (found == null) {
             ask(
@@ -151,9 +152,11 @@ final class ApiObject<T extends HasMetadata> {
     }
 
     /**
-     * Asks whether the account may be told of changes. The client's own watch would try again and again, and log each refusal.
+     * Checks that the account may watch the object. Without this check, the client would retry forever and log each
+     * refusal.
      *
-     * @throws LeaseConfigurationException when it is sure that it may not; without a stack trace, since the message says it all
+     * @throws LeaseConfigurationException if a review denies the access. It has no stack trace, because the message is
+     *     enough
      */
     void requireWatchPermissions() {
         try {
@@ -165,9 +168,10 @@ final class ApiObject<T extends HasMetadata> {
     }
 
     /**
-     * Throws if an access review denies a verb. A review that fails denies nothing.
+     * Throws if an access review denies a verb. Skips the check if the review itself fails.
      *
-     * @return false if the server doesn't understand access reviews. fabric8's mock server doesn't, and it stores dry runs
+     * @return false if the server doesn't understand access reviews. fabric8's mock server doesn't, and it stores dry
+     *     runs
      */
     private boolean requirePermissions(String object, String... verbs) {
         for (String verb : verbs) {
@@ -187,7 +191,7 @@ final class ApiObject<T extends HasMetadata> {
         return true;
     }
 
-    /** Creating is asked about without a name, as the API server does. */
+    /** Sends an access review. The name is empty for {@code create}, which the API server authorizes without a name. */
     private @Nullable SubjectAccessReviewStatus review(String verb, String object) throws LeaseStoreException {
         SelfSubjectAccessReview question = new SelfSubjectAccessReviewBuilder()
                 .withNewSpec()
@@ -233,13 +237,13 @@ final class ApiObject<T extends HasMetadata> {
                 + "\"";
     }
 
-    /** Without the credentials that a URL can contain. */
+    /** Returns the server's host and port, without the credentials that its URL can contain. */
     private String address() {
         URL url = api.masterUrl();
         return url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort());
     }
 
-    /** The kind as a Role names it. */
+    /** Returns the resource's name with its API group. */
     private String resource() {
         return group.isEmpty() ? plural : plural + "." + group;
     }
@@ -277,7 +281,7 @@ final class ApiObject<T extends HasMetadata> {
         };
     }
 
-    /** The server refuses this as it refuses an account without a Role, and only the cause tells them apart. */
+    /** Checks the status's cause, because a terminating namespace and a missing Role both give HTTP 403. */
     private static boolean isNamespaceTerminating(KubernetesClientException failure) {
         StatusDetails details =
                 failure.getStatus() == null ? null : failure.getStatus().getDetails();
@@ -285,7 +289,7 @@ final class ApiObject<T extends HasMetadata> {
                 && details.getCauses().stream().anyMatch(cause -> "NamespaceTerminating".equals(cause.getReason()));
     }
 
-    /** What the server says about its refusal: who may not do what, or which policy stands against it. */
+    /** Returns the server's explanation of a refusal, shortened for an error message. */
     private static String reason(KubernetesClientException failure) {
         String text = failure.getStatus() == null ? null : failure.getStatus().getMessage();
         if (text == null || text.isBlank()) {

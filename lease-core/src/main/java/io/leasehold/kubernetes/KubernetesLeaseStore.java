@@ -18,17 +18,19 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease in a {@code coordination.k8s.io/v1} Lease object. The epoch is {@code leaseTransitions}, so it ends at 2147483647;
- * the whole record is in an annotation, and the other fields are as every election on Leases writes them. A look is one
- * request, and so is a write, which names the version that it replaces. Safe for use by several threads.
+ * Stores a lease in a {@code coordination.k8s.io/v1} Lease object. Thread-safe.
  *
- * <p>An election by another library on the same Lease is respected: whoever it names holds the lease until it has been
- * seen unchanged for the duration that it names. Released, it names nobody, and others may take it at once.
+ * <p>An annotation holds the whole record, and the spec has the standard fields of a Kubernetes election. The epoch is
+ * {@code leaseTransitions}, so it can't exceed 2147483647. A read is one request. A write is one request that is
+ * conditional on the resource version.
  *
- * <p>Not guaranteed: where a person deletes the Lease under its holder, and no state store remembers the epoch.
+ * <p>The store respects another library's election on the same Lease. That library's leader holds the lease until the
+ * Lease has been seen unchanged for its duration. A released Lease names no holder, and can be claimed at once.
+ *
+ * <p>The guarantees don't hold if the Lease is deleted during a term and no state store remembers the epoch.
  */
 public final class KubernetesLeaseStore extends ConditionalLeaseStore {
-    /** A look at the lease, with the version that a write replaces; null where there was none. */
+    /** The last known Lease, which has the resource version for the next write. The Lease is null if it was missing. */
     private record Look(LeaseSnapshot snapshot, @Nullable Lease lease) {}
 
     private final KubernetesStores api;
@@ -67,8 +69,8 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     }
 
     /**
-     * Sends no request for a lease that is being watched, and lists the others if that is allowed and cheaper. The answer of a
-     * watch may be stale. That is safe, because each write names a version that it got from the server.
+     * Sends no request for a lease that is being watched, and lists the others if that is allowed and cheaper. A
+     * watch's cache may be stale. That is safe, because each write is conditional on a resource version.
      */
     @Override
     public List<LeaseSnapshot> readAll(List<LeaseStore> stores) throws LeaseStoreException {
@@ -102,7 +104,7 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
         return lease == null ? LeaseSnapshot.empty(location) : lookAt(lease).snapshot();
     }
 
-    /** Empty unless the Role allows a list of all Leases in the namespace. */
+    /** Returns empty unless the Role allows listing all Leases in the namespace. */
     @Override
     public OptionalInt highestMember() throws LeaseStoreException {
         Map<String, Lease> listed = MemberNames.isFirst(name) ? api.listing().list(object) : null;
@@ -170,12 +172,12 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     }
 
     /**
-     * Tells of changes of the Lease, by a watch that the client opens again after the server closed it, forgot its
-     * beginning, or was away.
+     * Watches the Lease for changes. The client restarts the watch if the server closes it, expires its resource
+     * version, or is unavailable.
      *
-     * @param onChange called on a thread of the client's
-     * @return ends the watch
-     * @throws LeaseConfigurationException when the account may not watch the Lease
+     * @param onChange called on one of the client's threads
+     * @return a handle that stops the watch
+     * @throws LeaseConfigurationException if the account may not watch the Lease
      */
     @Override
     public Closeable watch(Runnable onChange) {

@@ -15,21 +15,23 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a lease in a ConfigMap, whole in one of its keys. Opening an epoch is one look and one write, a commit one
- * write; each write names the version that it replaces. Safe for use by several threads.
+ * Stores the state of a lease under one key of a ConfigMap. Opening an epoch takes one read and one write, and a commit
+ * takes one write. Each write is conditional on the resource version. Thread-safe.
  *
- * <p>Kubernetes holds at most 1 MiB in a ConfigMap: a larger state is refused before it is sent, and nothing changes.
+ * <p>A ConfigMap holds at most 1 MiB. A larger state is refused before it is sent, and nothing changes.
  *
- * <p>Not guaranteed: where a person deletes the ConfigMap, the state and the memory of its epochs are gone. A holder whose
- * state was deleted writes the whole state anew with its next commit.
+ * <p>Deleting the ConfigMap loses the state and its epoch. A running leader writes the whole state again with its next
+ * commit.
  */
 public final class KubernetesStateStore extends ConditionalStateStore {
     private static final String KEY = "state.json";
     private static final long LARGEST_BYTES = 1024L * 1024;
-    /** Kept free for the next term, whose epoch and holder's name may be longer. */
+    /** The bytes that are reserved for the next term, whose epoch and holder id may be longer. */
     private static final long FRAME = 1024;
 
-    /** A look at the state, with the version that a write replaces; null where there was none. */
+    /**
+     * The last known state, and its ConfigMap with the resource version for the next write. Each is null if missing.
+     */
     private record Look(
             @Nullable StateRecord state, @Nullable ConfigMap map) {}
 
@@ -130,7 +132,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         }
     }
 
-    /** A term may begin with a state that fills the place for its successor's name, and may write one that is no larger. */
+    /** Only the write that opens a term may grow into the reserved bytes. Later writes may keep that size. */
     private void requireSmallEnough(ConfigMap next, @Nullable ConfigMap before, boolean opens) {
         long usual = LARGEST_BYTES - FRAME;
         long bytes = size(next);

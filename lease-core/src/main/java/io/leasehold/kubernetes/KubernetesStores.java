@@ -27,31 +27,32 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases and their states in one cluster, by way of a client of their own: calls that end in time, and connections that the
- * application's traffic cannot use up. Safe for use by several threads.
+ * Creates stores for leases and their states in one Kubernetes cluster. The stores share a dedicated client, so every
+ * call has a timeout and the application's traffic can't use up their connections. Thread-safe.
  */
 public final class KubernetesStores implements Closeable {
     /**
-     * Where and how the API server is asked.
+     * The namespace and the request timeout.
      *
-     * @param namespace the namespace of the objects; null for the one of the client, which in a pod is the pod's own
-     * @param timeout how long the API server may take to answer; a call whose connection is slow too ends after twice that at
-     *     the latest. At most half the renew interval, and at least 10 ms
+     * @param namespace the namespace of the objects, or null for the client's namespace. In a pod, that is the pod's
+     *     own
+     * @param timeout the timeout of a request, from 10 ms to 10 s. A call that also connects slowly takes at most twice
+     *     as long. Use at most half the renew interval
      */
     public record Options(@Nullable String namespace, Duration timeout) {
 
         private static final Duration SHORTEST = Duration.ofMillis(10);
         private static final Duration LONGEST = Duration.ofSeconds(10);
 
-        /** The client's own namespace; two seconds. */
+        /** The client's namespace and a timeout of two seconds. */
         public static final Options DEFAULTS = new Options(null, Duration.ofSeconds(2));
 
         /**
-         * Options that are within their bounds.
+         * Validates the options.
          *
          * @param namespace the namespace of the objects, or null
          * @param timeout how long the API server may take to answer
-         * @throws IllegalArgumentException when the time-out is too short or too long
+         * @throws IllegalArgumentException when the timeout is too short or too long
          */
         public Options {
             if (timeout.compareTo(SHORTEST) < 0 || timeout.compareTo(LONGEST) > 0) {
@@ -61,7 +62,9 @@ public final class KubernetesStores implements Closeable {
         }
     }
 
-    /** Keeps the header that the client's exceptions leave out. The server means all calls of one client alike. */
+    /**
+     * Remembers the last {@code Retry-After} header, which exceptions omit. It applies to all requests of the client.
+     */
     private static final class RetryAfter implements Interceptor {
         private static final long LONGEST_S = 60;
 
@@ -109,12 +112,12 @@ public final class KubernetesStores implements Closeable {
     }
 
     /**
-     * Derived from an application's client. Asks for nothing.
+     * Creates the stores with a copy of a client's configuration. Sends no request.
      *
-     * @param application the client whose address and credentials are used; it is neither changed nor closed
-     * @param options where and how the API server is asked
-     * @return the client, to be closed when its leases are
-     * @throws IllegalStateException when neither the options nor the client name a namespace
+     * @param application the client whose address and credentials are used. It is neither changed nor closed
+     * @param options the namespace and the request timeout
+     * @return the factory of stores. Close it after its leases
+     * @throws IllegalStateException if neither the options nor the client name a namespace
      */
     public static KubernetesStores of(KubernetesClient application, KubernetesStores.Options options) {
         String namespace = options.namespace() != null ? options.namespace() : application.getNamespace();
@@ -134,7 +137,7 @@ public final class KubernetesStores implements Closeable {
                 .withRequestTimeout(timeout)
                 .withRequestRetryBackoffLimit(0)
                 .build();
-        // Set earlier, it would mix in the credentials of the current context; set now, it only renews the token.
+        // In the builder, this flag would add the current context's credentials. Here it only enables token refresh.
         config.setAutoConfigure(original.getAutoConfigure());
         RetryAfter retryAfter = new RetryAfter();
         Supplier<KubernetesClient> factory = () -> new KubernetesClientBuilder()
@@ -146,32 +149,32 @@ public final class KubernetesStores implements Closeable {
     }
 
     /**
-     * A lease, which need not exist yet.
+     * Creates the store of a lease, which need not exist yet.
      *
-     * @param name the lease's name, and that of its object
-     * @return its store
-     * @throws IllegalArgumentException when the name is none that Kubernetes allows
+     * @param name the name of the lease and of its Lease object
+     * @return the store
+     * @throws IllegalArgumentException if Kubernetes doesn't allow the name
      */
     public ConditionalLeaseStore lease(String name) {
         return new KubernetesLeaseStore(this, name);
     }
 
     /**
-     * The state of a lease, which need not exist yet.
+     * Creates the store of a lease's state, which need not exist yet.
      *
-     * @param lease the lease's name; that of the ConfigMap is this with {@code -state} appended
-     * @return the store of the state
-     * @throws IllegalArgumentException when the name is none that Kubernetes allows
+     * @param lease the lease's name. The ConfigMap is named {@code <lease>-state}
+     * @return the store
+     * @throws IllegalArgumentException if Kubernetes doesn't allow the name
      */
     public ConditionalStateStore state(String lease) {
         return new KubernetesStateStore(this, lease);
     }
 
     /**
-     * Finds out that a leader in a pod of this namespace has crashed, wherever the lease is kept. It needs the right to get
-     * pods. Each process writes a line into its {@code /dev/termination-log} for this.
+     * Creates a crash detector for leaders in the pods of this namespace. It works with any store, and needs the
+     * permission to get pods. Each process identifies itself with a line in its {@code /dev/termination-log}.
      *
-     * @return one for all leases of this process
+     * @return a new detector, which all leases of this process should share
      */
     public CrashDetector crashDetector() {
         return new PodProcess(this, Path.of("/"));
@@ -183,7 +186,7 @@ public final class KubernetesStores implements Closeable {
         }
     }
 
-    /** For tests. A suspension closes it. */
+    /** Returns the current client, for tests. {@link #suspend()} closes it. */
     KubernetesClient client() {
         return clients.get();
     }
@@ -196,17 +199,16 @@ public final class KubernetesStores implements Closeable {
         return serialization;
     }
 
-    /** The namespace of the objects. */
     String namespace() {
         return namespace;
     }
 
-    /** How long a whole call may take, answer and all. */
+    /** Returns the time limit of a whole call, from connecting to the end of the response. */
     Duration limit() {
         return limit;
     }
 
-    /** How long the server asks to be left alone, where a call was refused with this code; zero where it names no time. */
+    /** Returns the delay that the server has asked for after a failure with this HTTP status, or zero. */
     Duration retryAfter(int code) {
         return isOverloaded(code) ? retryAfter.last : Duration.ZERO;
     }
@@ -226,7 +228,7 @@ public final class KubernetesStores implements Closeable {
                 .collect(Collectors.toMap(LeaseWatch::location, watch -> watch, (one, other) -> one));
     }
 
-    /** Starts a watch that ends with this client, if not before. */
+    /** Starts a watch, which runs until the result or this object is closed. */
     Closeable start(Function<KubernetesClient, LeaseWatch> factory) {
         var use = clients.use();
         try {
@@ -258,7 +260,7 @@ public final class KubernetesStores implements Closeable {
         clients.resume();
     }
 
-    /** Ends every watch, connection and thread. */
+    /** Closes all watches and connections, and stops all threads. */
     @Override
     public void close() {
         watches.forEach(LeaseWatch::close);

@@ -17,7 +17,7 @@ final class LeaseListing {
     private volatile boolean forbidden;
     private volatile int lastSize;
 
-    /** Whether one list is likely to cost less than a request for each of so many Leases. */
+    /** Whether one list request is likely to cost less than the given number of single requests. */
     boolean isCheaperThan(int requests) {
         return requests >= FEWEST_WANTED && lastSize <= requests * OBJECTS_PER_REQUEST;
     }

@@ -18,8 +18,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record in a Lease object: whole in an annotation, and in the spec as every election on Leases reads and writes it. The
- * spec counts: an election that knows no annotation keeps it while it writes the spec.
+ * Converts between a record and a Lease object. An annotation holds the whole record, and the spec has the standard
+ * fields of a Kubernetes election. The spec takes precedence, because another library updates the spec and leaves the
+ * annotation unchanged.
  */
 final class LeaseObjects {
     /** The annotation that holds the record. */
@@ -31,11 +32,11 @@ final class LeaseObjects {
     private LeaseObjects() {}
 
     /**
-     * What a Lease says.
+     * The parsed contents of a Lease.
      *
-     * @param epoch at least 1, and no lower than any of the numbers in it
-     * @param record the term; null where it cannot be understood
-     * @param ttl what it names, zero where it names none
+     * @param epoch the higher of the epochs in the spec and in the annotation, and at least 1
+     * @param record the record, or null if the Lease is damaged or inconsistent
+     * @param ttl the Lease's ttl, or zero if it has none
      */
     record Reading(long epoch, @Nullable LeaseRecord record, Duration ttl) {}
 
@@ -48,7 +49,7 @@ final class LeaseObjects {
         return new Reading(epoch, record, record == null ? duration(spec) : record.ttl());
     }
 
-    /** The Lease with the record in it; whatever else it holds stays. */
+    /** Returns a copy of the Lease with the given record. All other fields are preserved. */
     static Lease write(Lease before, LeaseRecord next) {
         LeaseSpec spec = before.getSpec();
         ZonedDateTime acquired = spec == null ? null : spec.getAcquireTime();
@@ -68,7 +69,7 @@ final class LeaseObjects {
                 .build();
     }
 
-    /** All that can change with a write of any election, as text. */
+    /** Returns the spec and the annotation as text, so that a write by any library shows as a change. */
     static String contents(Lease lease, KubernetesSerialization serialization) {
         return serialization.asJson(lease.getSpec()) + "\n" + annotation(lease);
     }
@@ -90,7 +91,10 @@ final class LeaseObjects {
         }
     }
 
-    /** Ours where annotation and spec agree; another election's where it wrote the whole spec; else nothing to rely on. */
+    /**
+     * Returns the annotation's record if the spec agrees with it. Returns a record from the spec if another library has
+     * written the whole spec. Otherwise returns null.
+     */
     private static @Nullable LeaseRecord record(
             LeaseSpec spec, boolean annotated, @Nullable LeaseRecord written, long epoch) {
         if (written != null && agrees(spec, written)) {
@@ -110,7 +114,7 @@ final class LeaseObjects {
                 && sameTime(spec, written);
     }
 
-    /** The official Java client leaves no times when it releases. */
+    /** Accepts a released spec without timestamps, because the official Java client removes them. */
     private static boolean isWhole(LeaseSpec spec) {
         boolean timed =
                 spec.getLeaseDurationSeconds() != null && spec.getAcquireTime() != null && spec.getRenewTime() != null;
@@ -123,8 +127,8 @@ final class LeaseObjects {
     }
 
     /**
-     * A term of another election: whoever it names holds it for as long as it says. Elections release by leaving the name
-     * empty, or out; where the transitions are missing too, nobody has held the lease yet, or a person cleared it.
+     * Converts a term of another library. An empty or missing holder means that the lease is released. If the holder
+     * and {@code leaseTransitions} are both missing, the Lease is new or was cleared by hand, and the result is null.
      */
     private static @Nullable LeaseRecord foreign(LeaseSpec spec, long epoch) {
         if (spec.getHolderIdentity() == null && spec.getLeaseTransitions() == null) {
@@ -159,7 +163,7 @@ final class LeaseObjects {
                 : Duration.ofSeconds(Math.max(0, spec.getLeaseDurationSeconds()));
     }
 
-    /** A holder without a visible name is shown by its claim: nobody may take its lease for one that nobody holds. */
+    /** Replaces a blank holder with the claim's id, so that the Lease doesn't appear to be released. */
     private static String identity(LeaseRecord record) {
         if (record.released()) {
             return "";
@@ -172,7 +176,7 @@ final class LeaseObjects {
         return (int) Math.min(Math.max(1, seconds), Integer.MAX_VALUE);
     }
 
-    /** The time of the write by the holder's clock, as exact as a Lease holds it. */
+    /** Returns the time of the write on the holder's clock, truncated to the precision of a Lease. */
     private static ZonedDateTime renewTime(LeaseRecord record) {
         return record.expiresAt()
                 .minus(record.ttl())

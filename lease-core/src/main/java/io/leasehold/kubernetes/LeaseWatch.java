@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells of changes of a Lease. The client's own threads wait for them, list again what they missed, and try again. */
+/** Reports changes of a Lease. The client's informer waits for them, reconnects, and catches up on missed changes. */
 final class LeaseWatch implements ResourceEventHandler<Lease>, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseWatch.class);
 
@@ -24,7 +24,7 @@ final class LeaseWatch implements ResourceEventHandler<Lease>, Closeable {
         this.onChange = onChange;
     }
 
-    /** Does not wait for the server: it may be away, or not allow a watch. */
+    /** Doesn't wait for the server, which may be unavailable or may refuse the watch. */
     void start() {
         informer.addEventHandler(this)
                 .exceptionHandler((started, failure) -> tryAgain(failure))

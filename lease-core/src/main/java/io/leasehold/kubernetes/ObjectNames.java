@@ -2,7 +2,7 @@ package io.leasehold.kubernetes;
 
 import java.util.regex.Pattern;
 
-/** Names as Kubernetes allows them: DNS-1123 subdomains. */
+/** Validates and derives the names of Kubernetes objects, which must be DNS-1123 subdomains. */
 final class ObjectNames {
     private static final int LONGEST = 253;
     private static final String LABEL = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
@@ -11,7 +11,7 @@ final class ObjectNames {
 
     private ObjectNames() {}
 
-    /** The name of the Lease object: the lease's own. */
+    /** Validates the lease's name, which is also the name of its Lease object. */
     static String ofLease(String name) {
         if (name.length() > LONGEST - STATE.length() || !SUBDOMAIN.matcher(name).matches()) {
             throw new IllegalArgumentException(
@@ -22,7 +22,7 @@ final class ObjectNames {
         return name;
     }
 
-    /** The name of the ConfigMap; no other lease's. */
+    /** Returns the name of the lease's ConfigMap. */
     static String ofState(String name) {
         return ofLease(name) + STATE;
     }

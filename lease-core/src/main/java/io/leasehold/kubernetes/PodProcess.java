@@ -24,11 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out from the API server whether a process in a pod has ended. Each process writes a line of its own into its
- * termination log. The kubelet makes a new log for each start of a container, and reports what is in it when that start has
- * ended; so the report that has the line is about this process, and about no other.
+ * Asks the API server whether a process in a pod has ended. Each process writes a unique line into its termination log.
+ * The kubelet creates a new log for each run of a container, and reports its contents when that run ends. A report with
+ * the line therefore proves that this particular process has ended.
  *
- * <p>The line is never logged: a kubelet can be told to report a container's output in place of an empty termination log.
+ * <p>The line is never logged, because a kubelet can be configured to report a container's output in place of an empty
+ * termination log.
  */
 final class PodProcess implements CrashDetector {
     private static final Logger LOG = LoggerFactory.getLogger(PodProcess.class);
@@ -42,7 +43,9 @@ final class PodProcess implements CrashDetector {
 
     private static final String LINE = "leasehold process ";
     private static final Set<String> UNKNOWN = Set.of("ContainerStatusUnknown", "Unknown");
-    /** What container runtimes report of a container that they have lost sight of. It may still run. */
+    /**
+     * The exit code that a container runtime reports if it has lost track of a container, which may still be running.
+     */
     private static final int UNKNOWN_EXIT = 255;
 
     private final KubernetesStores api;
@@ -50,11 +53,11 @@ final class PodProcess implements CrashDetector {
     private @Nullable String name;
     private String log = "";
     private boolean warned;
-    /** Whether the log says that this process may not look. */
+    /** Whether the missing permission to get pods has been logged. */
     private volatile boolean refused;
 
     /**
-     * The processes in the pods of a namespace.
+     * Creates a detector for the pods in the stores' namespace.
      *
      * @param root the root of this process's file system
      */
@@ -88,7 +91,7 @@ final class PodProcess implements CrashDetector {
                             : "The kubelet has mounted no termination log at /dev/termination-log. Check the container's"
                                     + " terminationMessagePath and volumeMounts, or turn off lease.kubernetes.detect-crashes.");
         }
-        // A process that was restored from a checkpoint has another log than the one that it remembers.
+        // A process that was restored from a snapshot has a new termination log.
         if (name == null || !mount.group().equals(log)) {
             String pod =
                     Files.readString(root.resolve("proc/sys/kernel/hostname")).strip();
@@ -106,7 +109,7 @@ final class PodProcess implements CrashDetector {
         return name;
     }
 
-    /** What stands against it is told now, and not after the first crash. */
+    /** Warns if standbys can't find this pod, so that the problem shows before the first crash. */
     private void requireToBeSeen(String pod, String uid) {
         try {
             if (find(pod, uid) == null && !refused) {
@@ -149,7 +152,10 @@ final class PodProcess implements CrashDetector {
                 && !Objects.equals(end.getExitCode(), UNKNOWN_EXIT);
     }
 
-    /** The very pod, where the end of a container is the end of all its processes; null otherwise. */
+    /**
+     * Returns the pod with this name and uid, or null if it can't be found. Also returns null if the pod shares a PID
+     * namespace, because a process can then outlive its container.
+     */
     private @Nullable Pod find(String pod, String uid) throws LeaseStoreException {
         Pod found;
         try {

@@ -1,13 +1,13 @@
 /**
- * A lease in a Lease object of Kubernetes, and its state in a ConfigMap.
+ * Leases in Kubernetes Lease objects, and their states in ConfigMaps. Start with
+ * {@link io.leasehold.kubernetes.KubernetesStores}.
  *
- * <p>Both stores use a client of their own, which is derived from the application's: with time-outs below the renew
- * interval, without retries, and with connections that the application's traffic cannot use up. Each write is one request
- * that names the version that it replaces, so the API server, which keeps its objects in a consensus store, refuses all
- * others.
+ * <p>The stores use a dedicated client with the application's address and credentials. It has short timeouts, doesn't
+ * retry requests, and shares no connections with the application. Each write is conditional on the resource version.
+ * The API server keeps its objects in a consensus store, so only one write can replace a version.
  *
- * <p>Not guaranteed: a Lease that is deleted under its holder, without a state store that remembers the epoch, is a lease
- * that nobody ever held. A state store elsewhere, or the ConfigMap, keeps the epochs rising.
+ * <p>A Lease that is deleted during a term can't be distinguished from one that was never claimed. The epochs then keep
+ * rising only if the ConfigMap or another state store remembers them.
  */
 @NullMarked
 package io.leasehold.kubernetes;

@@ -12,8 +12,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease in memory, shared by the contenders that are given the same object. It guarantees nothing beyond this process.
- * Safe for use by several threads.
+ * Stores a lease in memory. Only contenders that use the same store object compete, so it guarantees nothing across
+ * processes. Thread-safe.
  */
 public final class MemoryLeaseStore extends ConditionalLeaseStore {
     private final String leaseId = UUID.randomUUID().toString();
@@ -28,7 +28,7 @@ public final class MemoryLeaseStore extends ConditionalLeaseStore {
         return current;
     }
 
-    /** Throws no checked exception, because memory always answers. */
+    /** Throws no checked exception, because the outcome of a write to memory is always known. */
     @Override
     public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) {
         try {

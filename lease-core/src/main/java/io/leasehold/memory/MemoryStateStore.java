@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state in memory, fenced by epoch, shared by the contenders that are given the same object. Nothing of it outlives the
- * process. Safe for use by several threads.
+ * Stores the fenced state in memory. Contenders share the state by using the same store object. The state is lost when
+ * the process ends. Thread-safe.
  */
 public final class MemoryStateStore extends ConditionalStateStore {
     private final Map<Integer, StateStore> partitions = new ConcurrentHashMap<>();

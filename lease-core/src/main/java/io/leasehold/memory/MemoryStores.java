@@ -4,8 +4,8 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 
 /**
- * A lease and its state in the memory of this process, shared by the contenders that are given the same objects. They
- * guarantee nothing beyond this process.
+ * Creates stores for a lease and its state in the memory of this process. Contenders must use the same store objects.
+ * The stores guarantee nothing across processes.
  */
 public final class MemoryStores {
     private MemoryStores() {}

@@ -1,4 +1,4 @@
-/** A lease and its state in the memory of one process, for tests and trials. */
+/** Leases and their states in the memory of one process, for tests and experiments. */
 @NullMarked
 package io.leasehold.memory;
 

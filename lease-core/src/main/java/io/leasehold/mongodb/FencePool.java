@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lends the fence documents of one term to its transactions, each to one at a time. Thread-safe. */
+/**
+ * Lends the fence documents of one term to its transactions. A document serves one transaction at a time. Thread-safe.
+ */
 final class FencePool {
 
     private static final Logger LOG = LoggerFactory.getLogger(FencePool.class);
@@ -37,7 +39,7 @@ final class FencePool {
     /** The fences that a lost transaction may still lock, oldest first. */
     private final BlockingQueue<String> setAside = new ArrayBlockingQueue<>(MAX_SET_ASIDE);
 
-    /** The one that has been unused for the longest time is first. */
+    /** The free fences, least recently used first. */
     private final BlockingDeque<String> free;
 
     FencePool(Fences fences, TermDocument document, long epoch, String holder, List<String> created) {
@@ -50,8 +52,9 @@ final class FencePool {
     }
 
     /**
-     * A transaction that has sent no statement can use any fence, even a new one. The others conflict unless their fence is
-     * unchanged since their first statement, so the oldest ones are left to them.
+     * Takes a fence without waiting for one. A transaction that has sent no statement can use any fence, even a new
+     * one. Any other transaction needs a fence that is unchanged since its first statement, so it gets the least
+     * recently used one.
      *
      * @return null if none is free
      */
@@ -87,7 +90,9 @@ final class FencePool {
         free.addLast(fence);
     }
 
-    /** Takes a fence out of use that a lost transaction may still lock. Its tag stays, so a successor can abort that one. */
+    /**
+     * Retires a fence that a lost transaction may still lock. The tag stays, so a successor can abort the transaction.
+     */
     synchronized void setAside(String fence) {
         String oldest = setAside.remainingCapacity() == 0 ? setAside.poll() : null;
         setAside.add(fence);
@@ -124,7 +129,10 @@ final class FencePool {
         free.addAll(created);
     }
 
-    /** A successor that has missed the new documents fails to open the state after this write, and seals again. */
+    /**
+     * Creates fences, and then writes the state. If a successor's seal has missed the new fences, this write makes its
+     * attempt to open the state fail, so it seals again.
+     */
     private List<String> create(int count) {
         return fences.create(epoch, holder, count, created -> {
             document.write(UnaryOperator.identity());

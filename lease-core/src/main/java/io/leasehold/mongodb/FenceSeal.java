@@ -35,11 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt of a successor to abort and fence the transactions of earlier terms. It also deletes the documents that no term
- * needs any more.
+ * One attempt of a successor to abort and fence the transactions of earlier terms. It also deletes the documents that
+ * no term needs any more.
  *
- * <p>It works in batches, because each call has a timeout. A read only chooses where a batch ends. The writes cover every id,
- * so a stale read can't hide a document.
+ * <p>It works in batches, because each call has a timeout. A read only chooses where a batch ends. The writes cover
+ * every id, so a stale read can't hide a document.
  */
 final class FenceSeal {
 
@@ -53,7 +53,7 @@ final class FenceSeal {
     private final Bson earlier;
     private final Bson obsolete;
 
-    /** Why transactions can't be aborted; null as long as they can. */
+    /** The reason why an abort has failed, or null if none has. */
     private @Nullable String noAbort;
 
     /**
@@ -79,8 +79,10 @@ final class FenceSeal {
     }
 
     /**
-     * A deleted document fences like a sealed one, but doesn't tell its leader how a transaction has ended. So the previous
-     * term keeps its documents, unless they fill a batch. Then only the checkpoints stay, and a later attempt has less to do.
+     * Aborts the transactions, and seals or deletes their documents. A deleted document also fences, but the old leader
+     * can't read a transaction's outcome from it. The previous term's documents are therefore kept, unless the
+     * documents fill a batch. In that case only those with a checkpoint are kept, so that a later attempt has less to
+     * do.
      */
     void run() {
         Bson rest = earlier;
@@ -111,7 +113,7 @@ final class FenceSeal {
                         .into(new ArrayList<>()));
     }
 
-    /** This only saves time, so a failure is merely logged. */
+    /** Aborts the tagged transactions. This only speeds up the takeover, so a failure is logged and ignored. */
     private void abort(List<BsonDocument> batch) {
         if (noAbort != null) {
             return;

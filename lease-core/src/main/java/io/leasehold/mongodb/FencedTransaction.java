@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The part of one state in one transaction of the application. Used by the transaction's thread. */
+/** Enlists one state in one transaction of the application. Only the transaction's thread uses it. */
 final class FencedTransaction implements StateSession.Enlistment {
 
     private static final Logger LOG = LoggerFactory.getLogger(FencedTransaction.class);
@@ -25,7 +25,7 @@ final class FencedTransaction implements StateSession.Enlistment {
     private static final int WRITE_CONFLICT = 112;
     private static final int NO_SUCH_TRANSACTION = 251;
 
-    /** New entries in the fence document. The state's document is locked while there is one. */
+    /** New entries in the fence document. The state's document stays locked while a checkpoint is pending. */
     private record Checkpoint(
             String fence, BsonDocument transaction, StateRecord replaced, Map<String, String> entries) {}
 
@@ -137,7 +137,7 @@ final class FencedTransaction implements StateSession.Enlistment {
         }
     }
 
-    /** Checked again under the lock, because entries that are too large could never be copied into the state. */
+    /** Checks the size again under the lock, because oversized entries could never be copied into the state. */
     private void requireWithinLimit(int size, StateRecord replaced) {
         if (size > document.sizeLimit() && size > Json.writeEntries(replaced.entries()).length) {
             throw new StateStoreException("The state at " + document.location() + " would have " + size
@@ -185,7 +185,10 @@ final class FencedTransaction implements StateSession.Enlistment {
         }
     }
 
-    /** A commit that only the primary has can be rolled back. The copy of its checkpoint must not outlive it. */
+    /**
+     * Copies a durable checkpoint into the state. A commit that only the primary has can still be rolled back, so its
+     * checkpoint must not be copied.
+     */
     private boolean complete(Checkpoint written, boolean committed, boolean durable) {
         if (committed && !durable) {
             document.abandon();

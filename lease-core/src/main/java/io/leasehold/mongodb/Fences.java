@@ -42,9 +42,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The fence documents of one state. Thread-safe.
  *
- * <p>MongoDB has no shared locks, and aborts a transaction that updates a document which has changed since the transaction began.
- * So a transaction doesn't update the state, but a fence document that no other transaction is using. A successor seals all
- * fence documents before it opens the state. That waits for the transactions which have updated one, and fails all later ones.
+ * <p>MongoDB has no shared locks, and aborts a transaction that updates a document which has changed since the
+ * transaction began. So a transaction doesn't update the state, but a fence document that no other transaction is
+ * using. A successor seals all fence documents before it opens the state. Sealing waits for the transactions that have
+ * updated their fence, and makes all later updates fail.
  */
 final class Fences {
 
@@ -59,7 +60,7 @@ final class Fences {
 
     static final String REPLACES = "replaces";
     static final String TRANSACTION = "transaction";
-    /** Follows the id of a fence document in the id of its tag. */
+    /** The suffix that turns the id of a fence document into the id of its tag. */
     static final String TAG = "/tag";
 
     private static final String STATE = "state";
@@ -70,7 +71,9 @@ final class Fences {
     private final OpenTransactions transactions;
     private final String state;
 
-    /** @param collection with majority writes and local reads from the primary */
+    /**
+     * @param collection a collection with majority writes and local reads from the primary
+     */
     Fences(MongoCollection<BsonDocument> collection, MongoCalls calls, OpenTransactions transactions, String state) {
         this.calls = calls;
         this.collection = collection.withTimeout(calls.driverTimeoutMillis(), TimeUnit.MILLISECONDS);
@@ -81,7 +84,8 @@ final class Fences {
     /**
      * Creates fence documents, and deletes them again after a failure.
      *
-     * @param confirm receives the ids, and has to write the state before it uses them. A successor may miss them until then
+     * @param confirm receives the ids, and has to write the state before it uses them. A successor may miss them until
+     *     then
      */
     <T> T create(long epoch, String holder, int count, Function<List<String>, T> confirm) {
         List<String> ids = Stream.generate(() -> newId(state)).limit(count).toList();
@@ -123,10 +127,12 @@ final class Fences {
     }
 
     /**
-     * Names the transaction that uses a fence, so that a successor can abort it. Transactions end with their primary.
+     * Records which transaction uses a fence, so that a successor can abort it. The tag usually needs no majority,
+     * because a change of the primary ends the transaction anyway.
      *
-     * <p>A snapshot ends before the oldest write in progress, so it can lack the last use of the fence. That would be a write
-     * conflict. Once a majority has the tag, no earlier write is in progress.
+     * <p>A transaction with the read concern {@code snapshot} is the exception. Its snapshot ends before the oldest
+     * write in progress, so it can miss the last use of the fence, which causes a write conflict. Once a majority has
+     * the tag, no earlier write is in progress.
      */
     void tag(String fence, long epoch, String holder, ClientSession transaction) {
         String id = fence + TAG;
@@ -145,7 +151,7 @@ final class Fences {
         return update(transaction, fence, inc(UPDATES, 1L));
     }
 
-    /** Like {@link #lock}, and stores the entries that follow a version of the state. */
+    /** Like {@link #lock}, but also stores new entries and the hash of the state that they replace. */
     boolean write(ClientSession transaction, String fence, StateRecord replaced, byte[] entries) {
         return update(
                 transaction,
@@ -181,7 +187,10 @@ final class Fences {
         return and(eq(fence), exists(SEALED, false));
     }
 
-    /** Waits until the fence's transaction has ended and a majority has the outcome. Returns whether its write committed. */
+    /**
+     * Waits until the fence's transaction has ended and a majority has the outcome. Returns whether its write
+     * committed.
+     */
     boolean hasCommitted(String fence, StateRecord replaced) {
         BsonDocument found = call("update", () -> collection.findOneAndUpdate(eq(fence), inc(UPDATES, 1L)));
         if (found == null) {
@@ -200,7 +209,7 @@ final class Fences {
         }
     }
 
-    /** Removes a checkpoint that the state has, so that it doesn't return if the state is restored from a backup. */
+    /** Removes a checkpoint after it was copied, so that it doesn't reappear if the state is restored from a backup. */
     void clear(String fence, StateRecord replaced) {
         call(
                 "update",
@@ -238,7 +247,10 @@ final class Fences {
         }
     }
 
-    /** The range lets the server use the index on the ids. The character after the slash is the zero. */
+    /**
+     * Selects this state's documents. The range uses the index on the ids, because {@code 0} follows {@code /} in
+     * ASCII.
+     */
     Bson ofState() {
         return and(gt(ID, state + "/"), lt(ID, state + "0"), eq(STATE, state));
     }

@@ -77,7 +77,8 @@ final class MongoCalls {
     }
 
     /**
-     * Runs a call on another thread, because the driver's timeout covers neither a blocked socket write nor a DNS lookup.
+     * Runs a call on another thread, because the driver's timeout covers neither a blocked socket write nor a DNS
+     * lookup.
      *
      * @param action the privilege action that the call needs, such as {@code find}
      * @throws RuntimeException as {@link #translate} returns it
@@ -98,7 +99,10 @@ final class MongoCalls {
         }
     }
 
-    /** Returns a {@link LeaseConfigurationException} for an error that lasts until the user acts, and otherwise a {@link Failure}. */
+    /**
+     * Returns a {@link LeaseConfigurationException} for an error that lasts until the user acts, and otherwise a
+     * {@link Failure}.
+     */
     RuntimeException translate(String action, Throwable thrown) {
         if (hasCode(thrown, UNAUTHORIZED)) {
             return new LeaseConfigurationException(
@@ -128,7 +132,10 @@ final class MongoCalls {
                 : new Failure(describeAll(thrown));
     }
 
-    /** A primary without a majority just doesn't answer. Without a primary, the driver's message describes the members. */
+    /**
+     * Adds the unavailable members to the message, because a primary without a majority just doesn't answer. If there
+     * is no primary, the driver's own message describes the members.
+     */
     private Timeout timedOut(String message) {
         List<ServerDescription> members = client.getClusterDescription().getServerDescriptions();
         List<ServerAddress> unavailable = members.stream()

@@ -57,7 +57,8 @@ final class MongoCollectionCheck {
     }
 
     /**
-     * @param own selects the store's documents. If there is one, a rule that refuses the samples proves nothing
+     * @param own selects the store's documents. If one exists, the samples are skipped, because a rule may refuse them
+     *     and still accept the real documents
      * @throws LeaseConfigurationException if the collection can't be used
      */
     void run(Bson own) {
@@ -83,7 +84,7 @@ final class MongoCollectionCheck {
         }
     }
 
-    /** Finds what only a real write finds, such as a validator or a unique index. Closing the session aborts the transaction. */
+    /** Detects a validator or a unique index, which only a real write reveals. Closing the session aborts the write. */
     private boolean insertSamplesAndAbort() {
         try (ClientSession session = client.startSession()) {
             session.startTransaction(TransactionOptions.builder()
@@ -145,7 +146,7 @@ final class MongoCollectionCheck {
                 "Use an ordinary collection, or set lease.mongodb.collection to a name that doesn't exist yet.");
     }
 
-    /** The server checks the permission first. It then refuses the document, because an id can't be an array. */
+    /** Tests the permission to insert. The server checks it first, and then refuses the document for its array id. */
     private boolean insertInvalidDocument() {
         try {
             return collection

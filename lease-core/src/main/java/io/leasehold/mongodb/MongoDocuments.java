@@ -31,11 +31,11 @@ import org.bson.BsonString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One document for each key. The value is its own version, so a write also detects a change by hand. A document has no date, so
- * no TTL index can delete it. Thread-safe.
+ * One document for each key. The value is its own version, so a write also detects a change by hand. A document has no
+ * date, so no TTL index can delete it. Thread-safe.
  *
- * <p>A replaced primary may still answer majority reads. That is safe for a lease, because only a write begins or extends a term.
- * A state is read to learn what was committed, so its reads are linearizable.
+ * <p>A replaced primary may still answer majority reads. That is safe for a lease, because only a write begins or
+ * extends a term. A state is read to learn what was committed, so its reads are linearizable.
  */
 final class MongoDocuments implements VersionedStore {
 
@@ -54,7 +54,9 @@ final class MongoDocuments implements VersionedStore {
     private final MongoCollectionCheck check;
     private volatile boolean standalone;
 
-    /** @param collection of this client, with majority writes and reads from the primary */
+    /**
+     * @param collection a collection of this client, with majority writes and reads from the primary
+     */
     MongoDocuments(MongoClient client, MongoCollection<BsonDocument> collection, Duration timeout) {
         this.calls = new MongoCalls(client, collection.getNamespace(), timeout);
         this.collection = collection.withTimeout(calls.driverTimeoutMillis(), MILLISECONDS);
@@ -153,7 +155,7 @@ final class MongoDocuments implements VersionedStore {
                 == 1;
     }
 
-    /** Not {@code insertOne}, whose exception drops the write concern error if there is also a duplicate key. */
+    /** Avoids {@code insertOne}, whose exception drops the write concern error if there is also a duplicate key. */
     private boolean insert(String key, String text) {
         try {
             collection.insertMany(List.of(document(key, text)));
@@ -176,7 +178,7 @@ final class MongoDocuments implements VersionedStore {
         check.run(new BsonDocument(ID, new BsonString(key)));
     }
 
-    /** An update carries the old and the new value, and may have 16 MiB. */
+    /** An update carries the old and the new value, and MongoDB limits it to 16 MiB. */
     @Override
     public long sizeLimit() {
         return 4L * 1024 * 1024;

@@ -16,7 +16,9 @@ final class MongoSession implements StateSession {
     private final Fences fences;
     private final OpenTransactions transactions;
 
-    /** Partitions that share this state enlist it in a transaction once each. */
+    /**
+     * The enlistment of each transaction. Several partitions that share this state can enlist in the same transaction.
+     */
     private final Map<ClientSession, FencedTransaction> enlisted = new ConcurrentHashMap<>();
 
     MongoSession(TermDocument document, FencePool pool, Fences fences, OpenTransactions transactions) {

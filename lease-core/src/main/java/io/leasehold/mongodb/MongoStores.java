@@ -16,16 +16,17 @@ import java.util.concurrent.TimeUnit;
 import org.bson.BsonDocument;
 
 /**
- * Leases and their states in MongoDB, through the application's client. Writes wait for a majority and reads go to the primary,
- * whatever the client's settings are. Thread-safe.
+ * Creates stores for leases and their states in MongoDB, through the application's client. Writes wait for a majority
+ * and reads go to the primary, whatever the client's settings are. Thread-safe.
  */
 public final class MongoStores {
 
     /**
-     * Where the documents are, and how long a call may take.
+     * The location of the documents, and the timeout of a call.
      *
      * @param database the database
-     * @param collection the collection of the leases and states. Transactions use a second one, with the suffix {@code _fences}
+     * @param collection the collection of the leases and states. Transactions use a second one, with the suffix
+     *     {@code _fences}
      * @param timeout how long a call may take; at most half the renew interval
      */
     public record Options(String database, String collection, Duration timeout) {
@@ -119,7 +120,7 @@ public final class MongoStores {
     }
 
     /**
-     * A lease, which need not exist yet.
+     * Creates the store of a lease, which need not exist yet.
      *
      * @param name the lease's name
      * @return a new store, for one instance
@@ -129,7 +130,8 @@ public final class MongoStores {
     }
 
     /**
-     * The state of a lease, which need not exist yet. Transactions of the same client can include it.
+     * Creates the store of a lease's state, which need not exist yet. Transactions of the same client can include the
+     * state.
      *
      * @param name the lease's name
      * @return a new store, for one instance

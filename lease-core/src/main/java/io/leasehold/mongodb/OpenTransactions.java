@@ -40,7 +40,9 @@ final class OpenTransactions {
     private final MongoDatabase admin;
     private final AtomicBoolean checked = new AtomicBoolean();
 
-    /** What the driver compares. It is the client itself, unless that is a proxy. */
+    /**
+     * The object by which the driver recognizes its sessions. It is the client, or its target if the client is a proxy.
+     */
     private final Object originator;
 
     OpenTransactions(MongoClient client, Duration timeout) {
@@ -68,7 +70,7 @@ final class OpenTransactions {
     /**
      * Aborts those of the transactions that are still open, and returns their number.
      *
-     * @throws MongoCalls.Failure whose message is a sentence
+     * @throws MongoCalls.Failure if the abort fails. Its message is a whole sentence
      */
     int abort(List<BsonValue> ids) {
         try {

@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The state's document during one term. Thread-safe.
  *
- * <p>A transaction stores its checkpoint in a fence document, together with the version of the state that it replaces. A
- * successor takes that checkpoint only while the state has that version. So from the checkpoint until its copy in the state,
- * nothing else may be written. A lock in this process ensures that.
+ * <p>A transaction stores its checkpoint in a fence document, together with the version of the state that it replaces.
+ * A successor takes that checkpoint only while the state has that version. No other write may therefore happen until
+ * the checkpoint is copied into the state. A lock in this process ensures that.
  */
 final class TermDocument {
 
@@ -96,7 +96,8 @@ final class TermDocument {
     }
 
     /**
-     * Locks the document for a transaction, which has to call {@link #committed}, {@link #rolledBack} or {@link #abandon}.
+     * Locks the document for a transaction, which has to call {@link #committed}, {@link #rolledBack} or
+     * {@link #abandon}.
      *
      * @return what the document holds until then
      */
@@ -117,7 +118,8 @@ final class TermDocument {
     }
 
     /**
-     * The entries are durable in the fence document, so a copy that fails is left to the next write or the next leader.
+     * Copies committed entries into the document, and unlocks it. They are already durable in the fence document, so
+     * the next write or the next leader can repeat a failed copy.
      *
      * @return whether they were copied
      */
@@ -140,7 +142,7 @@ final class TermDocument {
         lock.release();
     }
 
-    /** The outcome is unknown. Any write could hide a committed checkpoint from the successor, so all are refused. */
+    /** Refuses all further writes after an unknown outcome, because they could hide a checkpoint from the successor. */
     void abandon() {
         abandoned = true;
         lock.release();

@@ -1,4 +1,7 @@
-/** Leases and states in MongoDB. Needs the synchronous MongoDB driver. */
+/**
+ * Leases and their states in MongoDB, through its synchronous driver. Start with
+ * {@link io.leasehold.mongodb.MongoStores}.
+ */
 @NullMarked
 package io.leasehold.mongodb;
 

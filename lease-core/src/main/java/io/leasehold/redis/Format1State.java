@@ -11,16 +11,16 @@ import java.util.Set;
 /**
  * Reads and migrates a state in format 1, which is one JSON text in the field {@code state}.
  *
- * <p>The migration is the write that opens the next epoch, so it is atomic and needs a claimed lease. Release 29346d7 can't
- * read the result, and neither claims nor commits after that.
+ * <p>The migration is the write that opens the next epoch, so it is atomic and needs a claimed lease. An instance that
+ * knows only format 1 can't read the result, and neither claims nor commits after that.
  */
 final class Format1State {
     static final String FIELD = "state";
 
     /**
      * Writes all entries, so it is correct on either format. The values are the expected version, the new version, the
-     * lease's id, and pairs of a field and its value. The byte 255 deletes a field. Redis doesn't roll a script back, so each
-     * command that could be denied runs once before the first change.
+     * lease's id, and pairs of a field and its value. The byte 255 deletes a field. Redis doesn't roll a script back,
+     * so each command that could be denied runs once before the first change.
      */
     private static final RedisScript REPLACE = RedisScript.of("""
             if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then

@@ -9,8 +9,8 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Delays new connections until they accept commands. Lettuce can return a connection just before it activates it, and rejects
- * commands until then. Thread-safe.
+ * Delays new connections until they accept commands. Lettuce can return a connection just before it activates it, and
+ * rejects commands until then. Thread-safe.
  */
 final class RedisActivations implements RedisConnectionStateListener {
     private final Map<Object, CompletableFuture<Void>> activations = new WeakHashMap<>();
@@ -24,7 +24,7 @@ final class RedisActivations implements RedisConnectionStateListener {
         activation(connection).complete(null);
     }
 
-    /** The caller's first command then fails, and it connects again. */
+    /** Ends the wait. The caller's first command then fails, and the next one reconnects. */
     @Override
     public void onRedisDisconnected(RedisChannelHandler<?, ?> connection) {
         activation(connection).complete(null);

@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** It is not known what the server did. The message says what was found and what to do. */
+/** A Redis command has failed, and its outcome is unknown. The message names the problem and any known remedy. */
 @SuppressWarnings("deprecation")
 final class RedisFailure extends Exception {
     private static final long serialVersionUID = 1L;
@@ -26,11 +26,11 @@ final class RedisFailure extends Exception {
         this.refusal = refusal;
     }
 
-    /** Says what was found where an answer did not come, or was an error. */
+    /** Translates a timeout or an error reply. */
     static RedisFailure describe(Throwable failure, Duration timeout) {
         Throwable cause =
                 failure instanceof ExecutionException && failure.getCause() != null ? failure.getCause() : failure;
-        // Lettuce has the same limit, and may be the first to notice.
+        // Lettuce has the same timeout, which may expire first.
         if (cause instanceof TimeoutException || cause instanceof RedisCommandTimeoutException) {
             return new RedisFailure("no answer came within " + timeout, cause);
         }
@@ -46,11 +46,11 @@ final class RedisFailure extends Exception {
         return new RedisFailure(text, RedisRefusal.in(text).orElse(null), cause);
     }
 
-    /** Like {@link #describe}, before a connection exists. A timeout then has few likely causes, and the server names none. */
+    /** Like {@link #describe}, for a failure to connect. Adds the likely causes of a timeout to the message. */
     static RedisFailure describeConnecting(Throwable failure, Duration timeout) {
         RedisFailure described = describe(failure, timeout);
         for (Throwable at = failure; at != null; at = at.getCause()) {
-            // The JDK, Lettuce and Netty have such classes without a common type.
+            // The timeout exceptions of the JDK, Lettuce and Netty have no common type.
             if (at.getClass().getSimpleName().endsWith("TimeoutException")) {
                 return new RedisFailure(
                         "there is no connection: " + described.found
@@ -61,7 +61,7 @@ final class RedisFailure extends Exception {
         return described;
     }
 
-    /** Tells failures apart that only a person can mend. */
+    /** Throws a configuration error if a retry can't fix this failure. */
     void requireSuitable(String what) {
         if (refusal != null && refusal.needsAPerson()) {
             throw new UnsuitableStoreException(what + " cannot be used: " + found + ".", refusal.advice(), this);

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
-/** The hash that a lease or a state is kept in. */
+/** The hash that stores a lease or a state. */
 final class RedisHash {
     private final RedisStores stores;
     private final byte[] key;
@@ -26,12 +26,12 @@ final class RedisHash {
         return location;
     }
 
-    /** Sends one command, which is given the key, and waits for its answer. */
+    /** Sends one command for this hash's key, and waits for the reply. */
     <T> T ask(BiFunction<RedisAsyncCommands<byte[], byte[]>, byte[], RedisFuture<T>> command) throws RedisFailure {
         return stores.link().ask(connection -> command.apply(connection.async(), key));
     }
 
-    /** Runs a script that answers 1 or 0; it is sent whole only where the server does not know it (any more). */
+    /** Runs a script, and returns whether it replied 1. Sends the script's text only if the server hasn't cached it. */
     boolean run(RedisScript script, byte[]... values) throws RedisFailure {
         byte[][] keys = {key};
         Long answer;
@@ -49,9 +49,9 @@ final class RedisHash {
     }
 
     /**
-     * Whether the user may read the key and run these commands on it, and the key holds what it has to.
+     * Checks the key's type, and that the user may read the key and run the commands on it. Then checks the server.
      *
-     * @throws LeaseConfigurationException when a person has to change something first
+     * @throws LeaseConfigurationException if the server or the client is misconfigured
      */
     void check(String what, String... commands) throws RedisFailure {
         try {

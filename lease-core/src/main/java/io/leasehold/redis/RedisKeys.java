@@ -3,8 +3,8 @@ package io.leasehold.redis;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where the parts of one lease are. The lease's name is the hash tag, so that all of them share a slot; what would end the
- * tag, and the mark of the encoding, are written as a percent sign and two digits.
+ * The keys and the channel of one lease. The lease's name is their hash tag, so they share a slot. Braces and percent
+ * signs in the name are percent-encoded.
  */
 final class RedisKeys {
     private final String start;

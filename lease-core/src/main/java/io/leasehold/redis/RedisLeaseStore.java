@@ -19,12 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A lease in Redis: the hash {@code <prefix>{<name>}:lease} with the epoch, the record as JSON, and the last terms. Safe for
- * use by several threads.
+ * Stores a lease in the Redis hash {@code <prefix>{<name>}:lease}. Its fields hold the epoch, the record as JSON, and
+ * the history of terms. Thread-safe.
  *
- * <p>A write replaces them on the condition that the first two still are, byte for byte, what was read. Every write is told on
- * the channel {@code <prefix>{<name>}:changes}. The guarantees are those of {@link ConditionalLeaseStore}, for as long as Redis
- * loses no acknowledged write: see the package.
+ * <p>A write succeeds only if the epoch and the record are unchanged, byte for byte. Each write is published on the
+ * channel {@code <prefix>{<name>}:changes}. The guarantees of {@link ConditionalLeaseStore} hold as long as Redis loses
+ * no acknowledged write: see {@link io.leasehold.redis}.
  */
 public final class RedisLeaseStore extends ConditionalLeaseStore {
     private static final Logger LOG = LoggerFactory.getLogger(RedisLeaseStore.class);
@@ -90,7 +90,7 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
         for (int i = 0; i < siblings.size(); i++) {
             var answer = answers.get(i).toCompletableFuture();
             boolean succeeded = answer.isDone() && !answer.isCompletedExceptionally();
-            // A read of its own reports why a key was refused.
+            // Reads a failed key again by itself, to report the reason.
             found.add(
                     succeeded
                             ? siblings.get(i).snapshot(answer.join())
@@ -218,7 +218,7 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
         return epoch;
     }
 
-    /** One character for each byte, so that nothing is lost whatever the bytes are. */
+    /** Maps each byte to one character, so that even invalid UTF-8 is preserved. */
     private static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }

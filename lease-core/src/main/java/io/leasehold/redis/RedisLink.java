@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection that all leases share: made when it is needed, and given up when an answer does not come. What else waits
- * on it fails with it, and is not sent again.
+ * A connection that all leases share. It opens on first use, and closes after a timeout. All other pending commands
+ * then fail too, and aren't sent again.
  *
  * @param <C> the type of the connection
  */
@@ -30,7 +30,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
     private @Nullable ConnectionFuture<C> current;
 
     /**
-     * @param onDrop called when a connection is given up
+     * @param onDrop called when a connection is dropped
      */
     RedisLink(
             SuspendableClient<RedisClient> clients,
@@ -71,7 +71,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
         }
     }
 
-    /** The connection, which may still be being made; a new one where it was lost. Returns at once. */
+    /** Returns the connection, which may still be opening. Replaces a lost connection. Doesn't block. */
     synchronized ConnectionFuture<C> connect() throws RedisFailure {
         try {
             if (current != null && isOver(current)) {
@@ -86,14 +86,14 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
         }
     }
 
-    /** Uses the connection if there is one, or once it has been made. Returns at once. */
+    /** Runs the callback as soon as the current connection is open, if there is one. Doesn't block. */
     synchronized void ifConnected(Consumer<C> use) {
         if (current != null) {
             Future<Void> unused = current.thenAccept(use);
         }
     }
 
-    /** An interrupt comes before an answer that is there already. */
+    /** Throws if the thread is interrupted, even if the reply has arrived. */
     private <T> T await(Future<T> future) throws ExecutionException, TimeoutException, InterruptedException {
         if (Thread.interrupted()) {
             throw new InterruptedException();
@@ -112,19 +112,19 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
         }
     }
 
-    /** For a connection that its client has closed. Lettuce warns if it is closed again. */
+    /** Discards a connection that its client has already closed. Lettuce would warn about a second close. */
     synchronized void forget() {
         current = null;
     }
 
-    /** Gives up the connection, if there is one. */
+    /** Closes the current connection, if there is one. */
     synchronized void drop() {
         if (current != null) {
             drop(current);
         }
     }
 
-    /** Closes the connection, also one that is still being made. */
+    /** Closes the connection, even if it is still opening. */
     private synchronized void drop(ConnectionFuture<C> connection) {
         if (current == connection) {
             current = null;

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The notices of all leases, on one connection. If it was lost, it is made again when a lease has been read, so nothing is
- * tried while the server is down. Notices that came meanwhile are lost, so each subscription counts as one.
+ * Receives the change notifications of all leases on one connection. A lost connection is reopened after the next
+ * successful read of a lease, so there are no attempts while the server is down. Notifications can be lost in between,
+ * so each new subscription counts as a change.
  */
 final class RedisNotices extends RedisPubSubAdapter<String, String> {
     private static final Logger LOG = LoggerFactory.getLogger(RedisNotices.class);
@@ -66,7 +67,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
         }
     }
 
-    /** Connects again if the connection was lost and somebody needs it. Returns at once. */
+    /** Reconnects if the connection was lost and a lease is being watched. Doesn't block. */
     void keep() {
         if (watches.isEmpty()) {
             return;
@@ -78,7 +79,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
         }
     }
 
-    /** Gives up the connection, until {@link #keep()}. */
+    /** Closes the connection until the next call of {@link #keep()}. */
     void drop() {
         link.drop();
     }
@@ -103,7 +104,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
         link.ifConnected(connection -> unsubscribe(watch.channel, connection));
     }
 
-    /** Somebody else may watch the same lease, or may have begun to. */
+    /** Keeps the subscription if the lease has another watch, which may have just begun. */
     private synchronized void unsubscribe(String channel, StatefulRedisPubSubConnection<String, String> connection) {
         if (!watches.containsKey(channel)) {
             Future<Void> unused = connection.async().unsubscribe(channel);

@@ -3,37 +3,25 @@ package io.leasehold.redis;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** What a server refuses for a reason that somebody, or time, has to mend. */
+/** The error replies of Redis that have a known explanation or remedy. */
 enum RedisRefusal {
-    /** Not authenticated. */
     NOAUTH("The server asks for a user name and a password: set them.", true),
-    /** Wrong credentials. */
     WRONGPASS("The user name or the password is wrong, or the user is disabled: correct them.", true),
-    /** Not permitted. */
     NOPERM(
             "Allow the user the keys and channels that begin with the prefix, and the commands EVAL, EVALSHA, HGET, HMGET,"
                     + " HGETALL, HSET, HDEL, EXISTS, PERSIST, PUBLISH, SUBSCRIBE and UNSUBSCRIBE; and SELECT where the"
                     + " database is not 0.",
             false),
-    /** A replica. */
     READONLY(
             "This server is a replica now; the lease is kept by the master: connect to that, or name the sentinels.",
             true),
-    /** A replica without its master. */
     MASTERDOWN("This server is a replica without its master: connect to the master, or name the sentinels.", true),
-    /** Reading its data. */
     LOADING("The server is reading its data and answers when it has.", false),
-    /** Out of disk. */
     MISCONF("The server cannot save its data, and takes no writes until it can: look at its disk and its log.", false),
-    /** Too few replicas. */
     NOREPLICAS("The server has fewer replicas than it is told to have for writes (min-replicas-to-write).", false),
-    /** Another script. */
     BUSY("Another client's script keeps the server busy.", false),
-    /** No cluster. */
     CLUSTERDOWN("The cluster does not serve the lease's slot: look at CLUSTER INFO.", true),
-    /** A node of a cluster. */
     MOVED("The server is a node of a cluster, which is not supported: use a Redis without cluster.", true),
-    /** Another type of value. */
     WRONGTYPE(
             "The key holds something that is no lease. If nothing else needs it, delete it; else choose another key"
                     + " prefix.",
@@ -49,7 +37,7 @@ enum RedisRefusal {
         this.pattern = Pattern.compile("\\b" + name() + "\\b");
     }
 
-    /** Which refusal an error tells of; older servers wrap one that came up in a script. */
+    /** Finds the error code anywhere in the message, because older servers wrap the errors of a script. */
     static Optional<RedisRefusal> in(String error) {
         for (RedisRefusal refusal : values()) {
             if (refusal.pattern.matcher(error).find()) {
@@ -63,12 +51,12 @@ enum RedisRefusal {
         return advice;
     }
 
-    /** Whether it stays until somebody changes something, at the server or in the application. */
+    /** Whether the error lasts until the configuration of the server or the application changes. */
     boolean needsAPerson() {
         return this == NOAUTH || this == WRONGPASS || this == NOPERM || this == MOVED || this == WRONGTYPE;
     }
 
-    /** Whether another connection may lead to another server, or be another user's. */
+    /** Whether a new connection may help, because it may reach another server or use other credentials. */
     boolean connectAnew() {
         return connectAnew;
     }

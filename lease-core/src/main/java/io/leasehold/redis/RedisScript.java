@@ -4,7 +4,7 @@ import io.lettuce.core.codec.Base16;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A script and the name that the server gives it. Numbers stay texts in scripts: Lua's would round them.
+ * A Lua script and its id on the server. The scripts treat numbers as strings, because Lua would round them.
  *
  * @param text the script
  * @param digest the SHA-1 of the text
@@ -12,10 +12,12 @@ import java.nio.charset.StandardCharsets;
 record RedisScript(String text, String digest) {
 
     /**
-     * Replaces the lease, and tells whoever watches. Fields beside the epoch and the record, and their values, come last. A
-     * notice is a hint: where the user may not publish, the write counts all the same. An expiry that somebody set is taken
-     * off, because a lease that vanishes looks like one that was lost. PERSIST comes first, because a server whose memory is
-     * full refuses HSET only as the first write of a script.
+     * Replaces the lease, and publishes the change. The arguments are the expected epoch and record, the new epoch and
+     * record, the channel, and pairs of a further field and its value.
+     *
+     * <p>The notification is only a hint, so the write succeeds even if the user may not publish. PERSIST removes any
+     * expiry, because an expired key would be a lost lease. It comes first, because a server with full memory refuses
+     * HSET only as the first write of a script.
      */
     static final RedisScript WRITE_LEASE = of("""
             if (redis.call('HGET', KEYS[1], 'epoch') or '') ~= ARGV[1]
@@ -29,9 +31,10 @@ record RedisScript(String text, String digest) {
             """);
 
     /**
-     * Changes the state. The values are the version to find, the new one, the lease's id, and then for each entry that
-     * changes its field, its old value and its new one. One that is absent is the byte 255. Redis takes back nothing of a
-     * script that fails, so each command that could be refused is run once before the first change.
+     * Changes the state. The arguments are the expected version, the new version and the lease's id. The field, the old
+     * value and the new value of each changed entry follow. The byte 255 stands for an absent value.
+     *
+     * <p>Redis doesn't roll a script back, so each command that could be denied runs once before the first change.
      */
     static final RedisScript WRITE_STATE = of("""
             local version = redis.call('HGET', KEYS[1], 'version')
@@ -57,10 +60,15 @@ record RedisScript(String text, String digest) {
             """);
 
     /**
-     * Whether the user may run the commands that are named, where the server can say so: from version 7. Each is asked about
-     * whole, because later servers count its arguments. PERSIST fails on a server that refuses writes. It changes no contents,
-     * and every write runs it too. Then the commands are tried without effect, which also finds those that are disabled,
-     * and missing permissions before version 7. HSET lacks a value, and the server notices that only after the permission.
+     * Checks that the user may run the given commands, without changing any contents.
+     *
+     * <ol>
+     *   <li>From Redis 7 on, it queries the ACL. Each query has all arguments, because newer servers count them.
+     *   <li>It runs PERSIST, as every write does. This fails on a server that refuses writes.
+     *   <li>It runs the commands with arguments that have no effect. This finds disabled commands, and missing
+     *       permissions before Redis 7. HSET lacks a value, which the server notices only after it has checked the
+     *       permission.
+     * </ol>
      */
     static final RedisScript MAY_RUN = of("""
             local rest = {HGETALL = {}, HGET = {'f'}, HSET = {'f', 'v'}, HDEL = {'f'}, EXISTS = {}, PERSIST = {}}

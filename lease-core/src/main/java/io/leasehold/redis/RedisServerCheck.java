@@ -12,7 +12,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks the server's role, and warns once about settings that can lose data. INFO and CONFIG are optional. Thread-safe. */
+/**
+ * Checks the server's role, and warns once about settings that can lose data. INFO and CONFIG are optional.
+ * Thread-safe.
+ */
 final class RedisServerCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RedisServerCheck.class);
 
@@ -78,7 +81,10 @@ final class RedisServerCheck {
         return askOptional(connection -> connection.async().configGet(pattern), Map.of());
     }
 
-    /** A server refuses a disabled command, and a proxy may close the connection. A missing answer means neither. */
+    /**
+     * Returns the fallback if the command is disabled: a server then replies with an error, and a proxy may close the
+     * connection. A timeout or an interrupt is still thrown.
+     */
     private <T> T askOptional(Function<StatefulRedisConnection<byte[], byte[]>, RedisFuture<T>> command, T refused)
             throws RedisFailure {
         try {

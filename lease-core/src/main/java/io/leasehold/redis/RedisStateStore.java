@@ -18,27 +18,28 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state in Redis, fenced by epoch: the hash {@code <prefix>{<name>}:state} with a field for each entry, the id of the
- * lease, and the version that a write has to find, which is made of epoch, sequence and holder. Safe for use by several
- * threads.
+ * Stores the fenced state in the Redis hash {@code <prefix>{<name>}:state}. The hash has a field for each entry, one
+ * for the lease's id, and one for the version, which consists of the epoch, the sequence and the holder. Thread-safe.
  *
- * <p>A write sends only the entries that it changes, and finds each of them as it was read, or changes nothing. What somebody
- * else did to the other entries stays, and is seen when the state is read again.
+ * <p>A write sends only the changed entries. It succeeds only if the version and those entries still have their
+ * expected values. External changes to other entries are kept, and appear in the next read.
  *
- * <p>The guarantees are those of {@link ConditionalStateStore}, for as long as Redis loses no acknowledged write: see the
- * package.
+ * <p>The guarantees of {@link ConditionalStateStore} hold as long as Redis loses no acknowledged write: see
+ * {@link io.leasehold.redis}.
  */
 public final class RedisStateStore extends ConditionalStateStore {
     private static final String ENTRY = "entry:";
 
-    /** No text in UTF-8 is this. */
+    /** Stands for an absent value. This byte never occurs in UTF-8. */
     private static final byte[] ABSENT = {(byte) 0xff};
 
     private final RedisStores stores;
     private final String leaseName;
     private final RedisHash hash;
 
-    /** Never reset: any record of another term that this object has returned may be in format 1. */
+    /**
+     * Whether a read has found format 1. It is never reset, because a caller may still hold the record of that read.
+     */
     private volatile boolean sawFormat1;
 
     RedisStateStore(RedisStores stores, String leaseName) {
@@ -60,7 +61,7 @@ public final class RedisStateStore extends ConditionalStateStore {
         this(connections.stores(options), leaseName);
     }
 
-    /** A hash of its own, under the same prefix. */
+    /** Returns a store with a separate hash under the same prefix. */
     @Override
     public Optional<StateStore> partition(int number) {
         return Optional.of(new RedisStateStore(stores, MemberNames.partition(leaseName, number)));
@@ -108,7 +109,7 @@ public final class RedisStateStore extends ConditionalStateStore {
         }
     }
 
-    /** Each renewal reads the whole state. */
+    /** Limits the state to 64 MiB, because each renewal reads all of it. */
     @Override
     protected long sizeLimit() {
         return 64L * 1024 * 1024;
@@ -178,7 +179,7 @@ public final class RedisStateStore extends ConditionalStateStore {
                 }
             }
         } catch (NumberFormatException e) {
-            // Told below.
+            // The exception below reports it.
         }
         throw damaged("its field version is not an epoch, a sequence and a holder, as in 7/42/host-4711");
     }
@@ -200,7 +201,7 @@ public final class RedisStateStore extends ConditionalStateStore {
         return value == null ? ABSENT : RedisKeys.bytes(value);
     }
 
-    /** Refuses what is no UTF-8, so that no two entries become one. */
+    /** Refuses invalid UTF-8, because replacement characters could merge two entries. */
     private static String text(byte[] bytes) throws CharacterCodingException {
         return StandardCharsets.UTF_8
                 .newDecoder()

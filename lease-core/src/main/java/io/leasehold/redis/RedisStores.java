@@ -20,31 +20,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leases and their states in one Redis. All of them share two connections, one for commands and one for notices, which they
- * share with nobody else. No connection is made before it is needed. Safe for use by several threads.
+ * Creates stores for leases and their states in one Redis. The stores share two dedicated connections, one for commands
+ * and one for notifications. Both open on first use. Thread-safe.
  *
- * <p>A connection on which an answer did not come is given up, and what was asked on it is not asked again by another one.
- * Sentinels are asked for the master each time.
+ * <p>A connection is closed after a timeout, and its pending commands aren't sent again. With Sentinel, each new
+ * connection looks up the master.
  */
 public final class RedisStores implements AutoCloseable {
     /**
-     * How leases and states are kept in Redis. Immutable.
+     * The key prefix and the command timeout. Immutable.
      *
-     * @param keyPrefix what every key and channel begins with; no braces, which mark the part of a key that decides on its slot
-     * @param timeout how long one command may take, and how long connecting may: a call that has to connect first takes up to
-     *     twice as long, and three times where the server has lost the scripts, as after its restart. Below the renew
-     *     interval, so that a renew can be tried again
+     * @param keyPrefix the prefix of all keys and channels. It must not contain braces, which mark a key's hash tag
+     * @param timeout the timeout of a command, and of connecting. A call that has to connect can take twice as long. It
+     *     can take three times as long if the server has also lost its scripts, as after a restart. Keep the timeout
+     *     below the renew interval, so that a renewal can be retried
      */
     public record Options(String keyPrefix, Duration timeout) {
-        /** Keys that begin with {@code lease:}, and two seconds for a command. */
+        /** The prefix {@code lease:} and a timeout of two seconds. */
         public static final Options DEFAULTS = new Options("lease:", Duration.ofSeconds(2));
 
         /**
-         * Checks both.
+         * Validates the options.
          *
-         * @param keyPrefix what every key and channel begins with
+         * @param keyPrefix the prefix of all keys and channels
          * @param timeout how long one command may take
-         * @throws IllegalArgumentException when the prefix has braces or the time-out is not positive
+         * @throws IllegalArgumentException when the prefix has braces or the timeout is not positive
          */
         public Options {
             if (keyPrefix.indexOf('{') >= 0 || keyPrefix.indexOf('}') >= 0) {
@@ -88,7 +88,7 @@ public final class RedisStores implements AutoCloseable {
                 clients,
                 client -> activations.whenActive(client.connectPubSubAsync(StringCodec.UTF8, this.uri)),
                 options.timeout());
-        // A server that is gone is not noticed by a connection that only waits for notices.
+        // Drops both connections together, because the one that only listens can't detect a lost server.
         this.link = new RedisLink<>(
                 clients,
                 client -> activations.whenActive(client.connectAsync(ByteArrayCodec.INSTANCE, this.uri)),
@@ -98,29 +98,29 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /**
-     * To one server, or to the master that sentinels name.
+     * Creates the stores for one server, or for the master of a Sentinel group.
      *
      * @param uri the address, with credentials, database and TLS
-     * @param options where the keys are, and how long an answer may take
-     * @return stores that connect when they have to
+     * @param options the key prefix and the command timeout
+     * @return the factory of stores, which the caller closes
      */
     public static RedisStores to(RedisURI uri, RedisStores.Options options) {
         return to(uri, options, ClientOptions.create(), ClientResources.builder());
     }
 
     /**
-     * To one server, or to the master that sentinels name, with an application's own options of TLS, sockets and names.
+     * Creates the stores with the application's own settings for TLS, sockets and name resolution.
      *
-     * @param uri the address, with credentials, database and TLS
-     * @param options where the keys are, and how long an answer may take
-     * @param base options to begin with; what decides on repeated or delayed commands is replaced
-     * @param resources resources to begin with; the number of threads is replaced
-     * @return stores that connect when they have to
+     * @param uri the address of a server or a Sentinel group, with credentials, database and TLS
+     * @param options the key prefix and the command timeout
+     * @param base the client options to copy. The copy turns on keep-alive, doesn't reconnect automatically, and
+     *     rejects commands while it is disconnected
+     * @param resources the builder of the client's resources. Its thread pool sizes are overridden
+     * @return the factory of stores, which the caller closes
      */
     public static RedisStores to(
             RedisURI uri, RedisStores.Options options, ClientOptions base, ClientResources.Builder resources) {
-        // A command is sent once, on the connection that it was meant for, or not at all. Lettuce would also log each
-        // attempt.
+        // Automatic reconnection would send pending commands again, and Lettuce would log each attempt.
         SocketOptions sockets = base.getSocketOptions();
         ClientOptions once = base.mutate()
                 .autoReconnect(false)
@@ -141,7 +141,7 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /**
-     * A lease.
+     * Creates the store of a lease.
      *
      * @param name the lease's name; any text that is not blank
      * @return its store
@@ -151,7 +151,7 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /**
-     * The state of a lease.
+     * Creates the store of a lease's state.
      *
      * @param name the lease's name; any text that is not blank
      * @return the store of its state
@@ -209,7 +209,7 @@ public final class RedisStores implements AutoCloseable {
         clients.resume();
     }
 
-    /** Ends every connection and thread; waits a few seconds at most. */
+    /** Closes all connections and stops all threads. Waits at most a few seconds. */
     @Override
     public void close() {
         long limitMs = CLOSING.toMillis();
@@ -233,7 +233,7 @@ public final class RedisStores implements AutoCloseable {
         notices.forget();
     }
 
-    /** The builder that begins with a URI leaves its sentinels out. */
+    /** Copies the sentinels explicitly, because {@code RedisURI.builder(uri)} omits them. */
     private static RedisURI impatient(RedisURI uri, Duration timeout) {
         RedisURI.Builder copy = RedisURI.builder(uri).withTimeout(timeout);
         for (RedisURI sentinel : uri.getSentinels()) {

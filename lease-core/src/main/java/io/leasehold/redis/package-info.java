@@ -1,17 +1,22 @@
 /**
- * A lease and its state in Redis, through Lettuce.
+ * Leases and their states in Redis, through Lettuce. Start with {@link io.leasehold.redis.RedisStores}.
  *
- * <p>Each is one hash. A write is one script that compares what is there with what has to be there and replaces it, so it
- * happens entirely or not at all, and one that arrives late changes nothing. No clock takes part, the keys never expire, and
- * everything is read from and written to the master.
+ * <p>A lease and a state are one hash each. A write is one compare-and-set script, so it is atomic, and a late write
+ * changes nothing. No condition depends on a clock, and the keys never expire. All reads and writes go to the master.
  *
- * <p>Redis replicates asynchronously and may keep nothing: a failover or a restart can lose writes that were acknowledged,
- * and eviction or a flush can lose everything. Such a loss is seen as a change. It lets two holders believe that they lead
- * for less than a ttl; after a failover, as long as the former master still answers the one and takes its writes, which is
- * for some seconds with sentinels, and for as long as it is cut off from them (the server's {@code min-replicas-to-write}
- * and {@code min-replicas-max-lag} bound that). The epochs keep rising within each process that has seen them; beyond that
- * only a state store which remembers the epoch, kept elsewhere, makes sure that no epoch is given out twice and that a
- * commit of the former holder is refused. A state in the same Redis is lost with it.
+ * <h2>If Redis loses writes</h2>
+ *
+ * <p>Redis replicates asynchronously, and may run without persistence. A failover or a restart can lose acknowledged
+ * writes, and an eviction or a flush can lose everything. The election treats such a loss as a change of the lease. Two
+ * instances can then both lead for less than a ttl.
+ *
+ * <p>After a failover, two instances can lead for as long as the former master accepts the old leader's writes. With
+ * Sentinel, this lasts a few seconds, or as long as the former master is cut off from the sentinels. The server's
+ * {@code min-replicas-to-write} and {@code min-replicas-max-lag} limit that time.
+ *
+ * <p>Epochs keep rising within each process that has seen them. Only a state store outside this Redis ensures that no
+ * epoch is used twice, and that the old leader's commits are refused. A state in the same Redis is lost together with
+ * the lease.
  */
 @NullMarked
 package io.leasehold.redis;

@@ -13,10 +13,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether a server enforces the conditions of writes. A verdict is final, and a probe without one runs again. Thread-safe.
+ * Finds out whether a server enforces the conditions of writes. A result is final, and an inconclusive probe runs
+ * again. Thread-safe.
  *
- * <p>All instances share a fixed set of spare objects and never delete them, so they need no permission to delete. No step depends
- * on which instance wrote such an object last.
+ * <p>All instances share a fixed set of spare objects and never delete them, so they need no permission to delete. No
+ * step depends on which instance wrote such an object last.
  */
 final class ConditionProbe {
     /** Some servers delay concurrent writes of one object by seconds, so instances that start together spread out. */
@@ -28,7 +29,9 @@ final class ConditionProbe {
     private final S3Requests requests;
     private final Duration timeout;
     private final String spare = "probes/" + ThreadLocalRandom.current().nextInt(SPARES);
-    /** Only a defective server creates it. There are few such names, so that restarts don't keep adding objects. */
+    /**
+     * A key that only a defective server creates. Its name is one of a few, so that restarts don't keep adding objects.
+     */
     private final String missing = spare.replace("/", "/missing-");
 
     private final Lock running = new ReentrantLock();
@@ -52,12 +55,12 @@ final class ConditionProbe {
         }
     }
 
-    /** The value of If-Match for an ETag. Some Ceph servers refuse the quotes that they send. Only for a server that has passed. */
+    /** Formats an ETag for If-Match, because some Ceph servers refuse their own quotes. The probe must have passed. */
     String ifMatch(String etag) {
         return bare ? unquoted(etag) : etag;
     }
 
-    /** Checks the permission with a write whose condition is never true. Only for a server that has passed. */
+    /** Checks the permission with a write whose condition is never true. The probe must have passed. */
     void requireWritable(String key) throws IOException, InterruptedException {
         if (accepts(key, ifMatch(WRONG_ETAG))) {
             String found = "it wrote " + requests.location(key) + " although If-Match named another ETag";
@@ -104,8 +107,8 @@ final class ConditionProbe {
     }
 
     /**
-     * Returns the value of If-Match with which the server has replaced the spare. A server that refuses every write would pass
-     * the other steps. A failure is no verdict, because it is safe to try again.
+     * Replaces the spare object, and returns the If-Match value that the server accepted. Without this step, a server
+     * that refuses every write would pass. A failure is inconclusive, because a retry is safe.
      */
     private String replaceSpare() throws IOException, InterruptedException {
         String etag = spareEtag();

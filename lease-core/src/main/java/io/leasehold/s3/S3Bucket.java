@@ -8,7 +8,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Objects as versioned values, with the ETag as the version. No write is sent before the server has passed the probe. */
+/**
+ * Objects as versioned values, with the ETag as the version. No write is sent before the server has passed the probe.
+ */
 final class S3Bucket implements VersionedStore {
     private final TimeLimit limit;
     private final S3Requests requests;

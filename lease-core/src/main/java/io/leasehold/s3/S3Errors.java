@@ -7,7 +7,7 @@ import java.util.Objects;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** What the server's error replies mean. */
+/** Interprets the server's error replies. */
 final class S3Errors {
     private static final String PERMISSIONS =
             "Allow s3:GetObject and s3:PutObject for the objects below the prefix, and"
@@ -26,7 +26,7 @@ final class S3Errors {
         return e.statusCode() == 412 || isMissingKey(e);
     }
 
-    /** Whether a write met another operation on its object. Servers have several codes for that. */
+    /** Whether a write collided with another operation on its object. Servers have several codes for that. */
     static boolean isBusy(S3Exception e) {
         return e.statusCode() == 409;
     }
@@ -36,7 +36,7 @@ final class S3Errors {
                 "the object stayed busy for " + timeout.toMillis() + " ms; the server answered " + describe(e), e);
     }
 
-    /** Returns a {@link LeaseConfigurationException} if a person has to act, and otherwise the error itself. */
+    /** Returns a {@link LeaseConfigurationException} for a misconfiguration, and otherwise the error itself. */
     static RuntimeException explain(S3Exception e, String operation, String bucket, String location) {
         String refused = operation + " for " + location + " failed with " + describe(e) + ".";
         return switch (code(e)) {

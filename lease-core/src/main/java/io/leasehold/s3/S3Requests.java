@@ -25,7 +25,10 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** Sends requests for the keys below the prefix. Each call ends within the timeout, and the SDK repeats none. Thread-safe. */
+/**
+ * Sends requests for the keys below the prefix. Each call ends within the timeout, and the SDK repeats none.
+ * Thread-safe.
+ */
 final class S3Requests {
     /** Every commit uploads the whole state within one timeout. */
     static final int SIZE_LIMIT = 4 * 1024 * 1024;
@@ -115,12 +118,12 @@ final class S3Requests {
     }
 
     /**
-     * Writes if the object has the ETag, or if it is missing and the ETag is null. Returns the new ETag, or null if the condition
-     * was false.
+     * Writes if the object has the ETag, or if it is missing and the ETag is null. Returns the new ETag, or null if the
+     * condition was false.
      *
-     * <p>While another write of the object is running, the server doesn't evaluate the condition. The same request is then sent
-     * again, until the timeout. That is safe even if the other write is an earlier one of this instance: once it is stored, the
-     * condition is false.
+     * <p>While another write of the object is running, the server doesn't evaluate the condition. The same request is
+     * then sent again, until the timeout. That is safe even if the other write is an earlier one of this instance: once
+     * it is stored, the condition is false.
      */
     @Nullable
     String put(String key, byte[] bytes, @Nullable String etag) throws IOException, InterruptedException {
@@ -166,7 +169,7 @@ final class S3Requests {
                     throw e;
                 }
                 onBusy.accept(e);
-                // Random, so that two writers don't keep meeting.
+                // The jitter keeps two writers from colliding repeatedly.
                 if (givenUp.await(ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs), TimeUnit.MILLISECONDS)) {
                     throw e;
                 }
@@ -175,8 +178,8 @@ final class S3Requests {
     }
 
     /**
-     * Returns the keys in any order. A directory bucket refuses a prefix that doesn't end in a slash, so the whole directory is
-     * listed there. Elsewhere, a policy may allow only the longer prefix.
+     * Returns the keys in any order. A directory bucket refuses a prefix that doesn't end in a slash, so the whole
+     * directory is listed there. Elsewhere, a policy may allow only the longer prefix.
      */
     List<String> list(String start) throws IOException, InterruptedException {
         try {

@@ -8,19 +8,19 @@ import java.util.stream.Stream;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /**
- * Leases and their states in one S3 bucket, through the application's client. Thread-safe.
+ * Creates stores for leases and their states in one S3 bucket, through the application's client. Thread-safe.
  *
- * <p>Before the first write, a probe checks that the server enforces {@code If-Match} and {@code If-None-Match}. A server that
- * doesn't is never sent a lease or a state. The probe can't detect instances that use different replicas of a bucket. They would
- * elect one leader for each replica.
+ * <p>Before the first write, a probe checks that the server enforces {@code If-Match} and {@code If-None-Match}. A
+ * server that doesn't is never sent a lease or a state. The probe can't detect instances that use different replicas of
+ * a bucket. They would elect one leader for each replica.
  */
 public final class S3Stores {
 
     /**
-     * Where the objects are, and how long a request may take.
+     * The location of the objects, and the timeout of a request.
      *
      * @param bucket the name of an existing bucket
-     * @param prefix what all keys begin with, such as {@code leasehold/}; may be empty
+     * @param prefix the prefix of all keys, such as {@code leasehold/}; may be empty
      * @param timeout how long a request may take, including the look-up of credentials; at most half the renew interval
      */
     public record Options(String bucket, String prefix, Duration timeout) {
@@ -34,7 +34,7 @@ public final class S3Stores {
          * Validates the options.
          *
          * @param bucket the name of the bucket
-         * @param prefix what all keys begin with
+         * @param prefix the prefix of all keys
          * @param timeout how long a request may take
          * @throws IllegalArgumentException if a value breaks a rule. The message begins with the name of the option
          */
@@ -65,8 +65,8 @@ public final class S3Stores {
     }
 
     /**
-     * Creates the stores without I/O. Their requests have the timeout of the options and none of the SDK's retries, whatever
-     * the client's settings are.
+     * Creates the stores without I/O. Their requests have the timeout of the options and none of the SDK's retries,
+     * whatever the client's settings are.
      *
      * @param client the application's client, which is neither changed nor closed
      * @param options where the objects are
@@ -77,7 +77,7 @@ public final class S3Stores {
     }
 
     /**
-     * A lease in the object {@code <prefix>leases/<name>}, which need not exist yet.
+     * Creates the store of a lease in the object {@code <prefix>leases/<name>}, which need not exist yet.
      *
      * @param name the lease's name
      * @return a new store, for one instance
@@ -88,7 +88,8 @@ public final class S3Stores {
     }
 
     /**
-     * A state in the object {@code <prefix>states/<name>}, which need not exist yet. It holds almost 4 MiB.
+     * Creates the store of a state in the object {@code <prefix>states/<name>}, which need not exist yet. It holds
+     * almost 4 MiB.
      *
      * @param name the lease's name
      * @return a new store, for one instance

@@ -17,8 +17,9 @@ import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * Ends the wait for a request in time. The SDK's timeout closes the connection, but may not end a look-up of credentials or of a
- * host name. Such a look-up may always fail too late for its own caller, so later timeouts name its error. Thread-safe.
+ * Limits the wait for a request. The SDK's timeout closes the connection, but may not end a look-up of credentials or
+ * of a host name. Such a look-up may fail only after its caller has timed out, so later timeouts report its error.
+ * Thread-safe.
  */
 final class TimeLimit {
     /** How long a look-up may continue after the timeout. */
@@ -38,7 +39,7 @@ final class TimeLimit {
 
     private final Duration timeout;
 
-    /** Null once the server has answered. */
+    /** The last error on the client's side, or null if the server has answered since. */
     private volatile @Nullable Throwable lastFailure;
 
     TimeLimit(Duration timeout) {
@@ -63,7 +64,7 @@ final class TimeLimit {
         }
     }
 
-    /** Waits for the request to end, and returns the failure with what is known then. For a caller that asks only once. */
+    /** Waits for a timed-out request, and adds its error to the failure. This serves callers that don't retry. */
     IOException awaitCause(Exceeded failure) throws InterruptedException {
         return failure.ended.await(GRACE.toSeconds(), TimeUnit.SECONDS) ? exceeded(failure, failure.ended) : failure;
     }
@@ -100,7 +101,10 @@ final class TimeLimit {
         return new Exceeded(message, cause, ended);
     }
 
-    /** A slow look-up of credentials has to finish once, or no request would ever have them. So the interrupt comes late. */
+    /**
+     * Interrupts the request only after the grace period. A slow look-up of credentials has to finish once, or no
+     * request would ever have them.
+     */
     private static void abandon(Future<?> request) {
         try {
             request.get(GRACE.toSeconds(), TimeUnit.SECONDS);

@@ -1,4 +1,6 @@
-/** Leases and states in an S3 bucket. Needs the AWS SDK for Java 2. */
+/**
+ * Leases and their states in an S3 bucket, through the AWS SDK for Java 2. Start with {@link io.leasehold.s3.S3Stores}.
+ */
 @NullMarked
 package io.leasehold.s3;
 

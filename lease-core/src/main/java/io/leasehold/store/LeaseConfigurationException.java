@@ -3,53 +3,53 @@ package io.leasehold.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A setting, a store or a listener that a lease cannot work with until a person changes something. The message says what is
- * wrong, and what to do.
+ * Thrown if a setting, a store or a listener is misconfigured, so that a retry won't help. The message names the
+ * problem and the remedy.
  */
 public class LeaseConfigurationException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Longer than any path that can be used. */
+    /** The maximum length of the problem's text. It has room for the longest valid path. */
     private static final int LONGEST = 5000;
 
-    /** The setting's name; null where it is no setting that breaks a rule. */
+    /** The name of the invalid setting, or null if the problem isn't a single setting. */
     private final @Nullable String setting;
 
-    /** What is wrong. */
+    /** The description of the problem. */
     private final String problem;
 
-    /** What to do. */
+    /** The remedy. */
     private final String action;
 
     /**
-     * A refusal.
+     * Creates an exception without a cause.
      *
-     * @param problem what is wrong, as a sentence that names the setting, the place or the listener. Line breaks and the like
-     *     are taken out of it, so that it may quote what anybody wrote
-     * @param action what to do, as one or more sentences
+     * @param problem a sentence that names the setting, the location or the listener. Control characters are replaced,
+     *     so it may quote untrusted text
+     * @param action the remedy, as one or more sentences
      */
     public LeaseConfigurationException(String problem, String action) {
         this(problem, action, null);
     }
 
     /**
-     * A refusal with a cause.
+     * Creates an exception with a cause.
      *
-     * @param problem what is wrong, as a sentence
-     * @param action what to do, as one or more sentences
-     * @param cause what failed below, or null
+     * @param problem the problem, as a sentence
+     * @param action the remedy, as one or more sentences
+     * @param cause the cause, or null
      */
     public LeaseConfigurationException(String problem, String action, @Nullable Throwable cause) {
         this(null, problem, action, cause);
     }
 
     /**
-     * A refusal that may name a setting.
+     * Creates an exception that may name a setting.
      *
      * @param setting the setting's name in kebab case, or null
-     * @param problem what is wrong, as a sentence
-     * @param action what to do, as one or more sentences
-     * @param cause what failed below, or null
+     * @param problem the problem, as a sentence
+     * @param action the remedy, as one or more sentences
+     * @param cause the cause, or null
      */
     protected LeaseConfigurationException(
             @Nullable String setting, String problem, String action, @Nullable Throwable cause) {
@@ -60,13 +60,13 @@ public class LeaseConfigurationException extends RuntimeException {
     }
 
     /**
-     * A refusal of a setting's value.
+     * Creates an exception for an invalid setting.
      *
      * @param setting the setting's name in kebab case, such as {@code renew-interval}
      * @param value its value, as text
-     * @param rule the rule that it breaks
-     * @param action what to do
-     * @return an exception that names all of them
+     * @param rule the rule that the value breaks
+     * @param action the remedy
+     * @return the exception
      */
     public static LeaseConfigurationException ofSetting(String setting, String value, String rule, String action) {
         return new LeaseConfigurationException(setting, setting + " is " + value + ": " + rule + ".", action, null);

@@ -5,19 +5,20 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of a lease: one term, as its holder wrote it last. Immutable.
+ * The contents of a lease: one term, as its holder last wrote it. Immutable.
  *
- * @param holder the holder's id; unique for each start of each lease object
- * @param claim a random text drawn for each claim, so that no two claims are ever alike
- * @param epoch the term's number, from 1; the fencing token
- * @param sequence 0 in the claim, higher with every later attempt to write, so that no two writes are alike
- * @param ttl how long the lease counts after its last change; the clock is the observer's own
- * @param expiresAt the holder's wall clock at the write plus the ttl: for people, and for a cold start
- * @param released whether the holder has given the lease up after its work had stopped
- * @param state the newest write of the state that the holder knew of. No later term begins with an older state, except in a
- *     database, which has then also lost the work
- * @param process what names the holder's process, so that others can find out whether it has ended; empty if unknown
- * @param terms the last terms as a text, for people; stores keep it as it is, and may leave it out of a write's condition
+ * @param holder the holder's id, which is unique for each start of each lease object
+ * @param claim a random id that distinguishes this claim from all others
+ * @param epoch the term's number (the fencing token), starting at 1
+ * @param sequence 0 in the claim. It rises with every later attempt to write, so that no two writes are equal
+ * @param ttl how long the lease stays valid after its last change. Each standby measures this on its own clock
+ * @param expiresAt the holder's wall-clock time of the write, plus the ttl. It is used for display and at a cold start
+ * @param released whether the holder has released the lease after its work stopped
+ * @param state the newest version of the state that the holder knew. No later term begins with an older state, except
+ *     in a database, which loses the work together with the state
+ * @param process the name of the holder's process for crash detection, or empty if it is unknown
+ * @param terms the history of recent terms, as text. A store keeps it unchanged, and may omit it from the condition of
+ *     a write
  */
 public record LeaseRecord(
         String holder,
@@ -32,13 +33,13 @@ public record LeaseRecord(
         String terms) {
 
     /**
-     * One of the last terms, for people. Times are those of its holder's clock.
+     * An entry in the history of recent terms. The times come from the holder's wall clock.
      *
      * @param holder the holder's id
      * @param epoch the term's number
-     * @param begun when it was claimed
-     * @param ended when it was released, or else renewed for the last time; null while it lasts
-     * @param reason why it ended, in a few words; empty while it lasts
+     * @param begun the time of the claim
+     * @param ended the time of the release, or of the last renewal if there was no release; null while the term lasts
+     * @param reason why the term ended, in a few words; empty while the term lasts
      */
     public record Term(
             String holder,
@@ -48,15 +49,15 @@ public record LeaseRecord(
             String reason) {}
 
     /**
-     * A term that knows of no state, and whose holder's process is unknown.
+     * Creates a record without a state version, a process name or a history.
      *
      * @param holder the holder's id
-     * @param claim a random text
+     * @param claim the random id of the claim
      * @param epoch the term's number
      * @param sequence the number of the write
-     * @param ttl how long the lease counts after its last change
-     * @param expiresAt when it ends by the holder's wall clock
-     * @param released whether the holder has given the lease up
+     * @param ttl how long the lease stays valid after its last change
+     * @param expiresAt when the lease expires on the holder's wall clock
+     * @param released whether the holder has released the lease
      */
     public LeaseRecord(
             String holder, String claim, long epoch, long sequence, Duration ttl, Instant expiresAt, boolean released) {
@@ -64,11 +65,11 @@ public record LeaseRecord(
     }
 
     /**
-     * The same term after one more write.
+     * Creates the record that renews this term.
      *
      * @param newSequence the number of the write
-     * @param newTtl the ttl that counts from now on
-     * @param newExpiresAt when it ends by the holder's wall clock
+     * @param newTtl the ttl that applies from now on
+     * @param newExpiresAt when the lease expires on the holder's wall clock
      * @return the record to write
      */
     public LeaseRecord renewed(long newSequence, Duration newTtl, Instant newExpiresAt) {
@@ -77,7 +78,7 @@ public record LeaseRecord(
     }
 
     /**
-     * The same term, given up.
+     * Creates the record that releases this term.
      *
      * @param newSequence the number of the write
      * @return the record to write
@@ -87,9 +88,9 @@ public record LeaseRecord(
     }
 
     /**
-     * The same record, with another state.
+     * Copies this record with another state version.
      *
-     * @param newState the newest write of the state that is known
+     * @param newState the newest known version of the state
      * @return the record to write
      */
     public LeaseRecord withState(StateVersion newState) {
@@ -97,9 +98,9 @@ public record LeaseRecord(
     }
 
     /**
-     * The same record, with other terms.
+     * Copies this record with another history.
      *
-     * @param newTerms the last terms as a text
+     * @param newTerms the history of recent terms, as text
      * @return the record to write
      */
     public LeaseRecord withTerms(String newTerms) {
@@ -107,7 +108,7 @@ public record LeaseRecord(
     }
 
     /**
-     * Whether both records were written for one claim of one holder.
+     * Checks whether both records belong to the same claim of the same holder.
      *
      * @param other the record to compare with
      * @return true for two writes of one term

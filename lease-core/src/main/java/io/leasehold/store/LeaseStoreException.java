@@ -4,41 +4,41 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease could not be read, or the outcome of a write is not known. It never means that the lease is free.
+ * Thrown if the lease can't be read, or if the outcome of a write is unknown. It never means that the lease is free.
  *
- * <p>The message names the file or address, what was found, and what to do where something can be done.
+ * <p>The message names the file or address, the problem, and the remedy if there is one.
  */
 public class LeaseStoreException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** How long the server asks to be left alone. */
+    /** The delay before a retry that the server has asked for. */
     private final Duration retryAfter;
 
     /**
-     * A failure that nothing else caused.
+     * Creates an exception without a cause.
      *
-     * @param message what was tried, where, and what was found
+     * @param message the operation, the location and the problem
      */
     public LeaseStoreException(String message) {
         this(message, null, Duration.ZERO);
     }
 
     /**
-     * A failure with a cause.
+     * Creates an exception with a cause.
      *
-     * @param message what was tried, where, and what was found
-     * @param cause what failed below
+     * @param message the operation, the location and the problem
+     * @param cause the cause, or null
      */
     public LeaseStoreException(String message, @Nullable Throwable cause) {
         this(message, cause, Duration.ZERO);
     }
 
     /**
-     * A refusal by a server that is overloaded or about to restart, and says when to try again.
+     * Creates an exception for a server that asks for a delay, for example because it is overloaded or restarting.
      *
-     * @param message what was tried, where, and what was found
-     * @param cause what failed below
-     * @param retryAfter how long the server asks to be left alone; zero where it names no time
+     * @param message the operation, the location and the problem
+     * @param cause the cause, or null
+     * @param retryAfter the delay before a retry, or zero if the server names none
      */
     public LeaseStoreException(String message, @Nullable Throwable cause, Duration retryAfter) {
         super(message, cause);

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record PreparedWrite(Finding finding, @Nullable LeaseStoreException failure, Writer writer) {
 
-    /** What a leader found when it read the lease. */
+    /** The result of a leader's read of the lease. */
     public enum Finding {
-        /** Its own record, and no higher epoch. */
+        /** The read found the leader's own record, and no higher epoch. */
         OWN,
-        /** No record of its epoch, and no higher epoch. */
+        /** The read found no record of the leader's epoch, and no higher epoch. */
         NONE,
-        /** Another claim of its epoch, or a higher epoch. */
+        /** The read found another claim of the leader's epoch, or a higher epoch. */
         OTHER,
         /** The read failed, or the record is damaged. */
         UNREADABLE
@@ -42,7 +42,7 @@ public record PreparedWrite(Finding finding, @Nullable LeaseStoreException failu
      * Writes the record, unless the read found another holder.
      *
      * @param next the renewal or release
-     * @return what is known after the write; never {@link WriteOutcome#CONFIRMED} if the lease was unreadable
+     * @return the outcome; never {@link WriteOutcome#CONFIRMED} if the lease was unreadable
      * @throws LeaseStoreException when it is not known whether the record was written
      */
     public WriteOutcome write(LeaseRecord next) throws LeaseStoreException {

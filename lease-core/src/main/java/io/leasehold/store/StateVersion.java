@@ -5,14 +5,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Names one write of the state. Later writes compare as greater. Immutable.
+ * Identifies one write of the state. Later writes compare as greater. Immutable.
  *
  * @param epoch the term that wrote it; 0 for no write
  * @param sequence the number of the write in that term
  */
 public record StateVersion(long epoch, long sequence) implements Comparable<StateVersion> {
 
-    /** There is no state, or none is known. */
+    /** The version of a state that is missing or unknown. */
     public static final StateVersion NONE = new StateVersion(0, 0);
 
     private static final Pattern TEXT = Pattern.compile("([1-9][0-9]{0,17})/(0|[1-9][0-9]{0,17})");
@@ -20,11 +20,11 @@ public record StateVersion(long epoch, long sequence) implements Comparable<Stat
             Comparator.comparingLong(StateVersion::epoch).thenComparingLong(StateVersion::sequence);
 
     /**
-     * Reads what {@link #toString()} returned.
+     * Parses the result of {@link #toString()}.
      *
      * @param text the text
      * @return the version
-     * @throws IllegalArgumentException when the text is no version
+     * @throws IllegalArgumentException if the text isn't a version
      */
     public static StateVersion parse(String text) {
         if (text.isEmpty()) {
@@ -42,7 +42,7 @@ public record StateVersion(long epoch, long sequence) implements Comparable<Stat
         return ORDER.compare(this, other);
     }
 
-    /** Epoch and sequence with a slash between them; empty where there is no state. */
+    /** Returns the epoch and the sequence, as in {@code 7/42}, or an empty string for {@link #NONE}. */
     @Override
     public String toString() {
         return equals(NONE) ? "" : epoch + "/" + sequence;

@@ -1,8 +1,8 @@
 package io.leasehold.store;
 
-/** What is known after a write that did not throw. */
+/** The outcome of a write that didn't throw an exception. */
 public enum WriteOutcome {
-    /** The record is stored, and no higher epoch existed when it was. */
+    /** The record is stored, and no higher epoch existed at the time of the write. */
     CONFIRMED,
     /** The lease has a higher epoch, or other contents than expected. The write has no effect on who leads. */
     SUPERSEDED,

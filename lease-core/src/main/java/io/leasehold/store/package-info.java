@@ -1,8 +1,10 @@
 /**
- * What a lease is kept in: the contract between the election and the places that can hold a lease.
+ * The low-level contract between the election and a store. To write a store, start with
+ * {@link io.leasehold.versioned.VersionedStore}, which is simpler.
  *
- * <p>A store only reads, conditionally replaces and, where it can, tells of changes. It holds no time, no retries and
- * no leadership; those are the election's.
+ * <p>A store reads the lease, replaces it conditionally, and reports changes if it can. The election decides when a
+ * lease expires, who leads, and when to retry a failed call. A store may retry within one call, as
+ * {@link io.leasehold.store.ConditionalLeaseStore} does after a refused renewal.
  */
 @NullMarked
 package io.leasehold.store;

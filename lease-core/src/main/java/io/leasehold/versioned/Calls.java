@@ -6,7 +6,7 @@ import io.leasehold.store.LeaseStoreException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** Turns whatever a back end throws into the exception for an unknown outcome. */
+/** Translates a back end's exceptions into {@link LeaseStoreException}, which means that the outcome is unknown. */
 final class Calls {
 
     private Calls() {}

@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
-/** A lease in one value of a {@link VersionedStore}. It remembers the last version, so a renewal is one write. Thread-safe. */
+/**
+ * A lease in one value of a {@link VersionedStore}. It remembers the last version, so a renewal is one write.
+ * Thread-safe.
+ */
 final class VersionedLeaseStore extends ConditionalLeaseStore {
 
     private record Seen(LeaseSnapshot snapshot, @Nullable String version) {}
@@ -54,7 +57,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
         return seen;
     }
 
-    /** The epoch is only in the value. Without it, no claim is known to be higher, so damaged contents can't be taken over. */
+    /** Throws if the value is damaged. The epoch is stored nowhere else, so a claim couldn't choose a higher one. */
     private LeaseRecord parse(byte[] bytes) throws LeaseStoreException {
         try {
             return Json.readLease(bytes);
@@ -108,7 +111,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
         return found;
     }
 
-    /** A shorter answer would assign values to the wrong leases. */
+    /** Checks the number of results, because a missing one would assign values to the wrong leases. */
     private List<@Nullable VersionedValue> readValues(List<String> keys) throws LeaseStoreException {
         if (keys.isEmpty()) {
             return List.of();

@@ -13,13 +13,14 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state in one value of a {@link VersionedStore}. It remembers the last version, so a commit is one write. Thread-safe.
+ * A state in one value of a {@link VersionedStore}. It remembers the last version, so a commit is one write.
+ * Thread-safe.
  *
  * <p>Use {@link VersionedStore#state}, unless the back end has to do more when a term opens the state.
  */
 public class VersionedStateStore extends ConditionalStateStore {
 
-    /** Room for the fields besides the entries. As much again is kept free for a successor with a longer id. */
+    /** The bytes for all fields except the entries. The same amount is reserved for a successor with a longer id. */
     private static final long HEADER_BYTES = 1024;
 
     private record Seen(
@@ -99,8 +100,8 @@ public class VersionedStateStore extends ConditionalStateStore {
     }
 
     /**
-     * Each commit is checked against {@link #sizeLimit()}, but concurrent ones share a write. Only the entries count as growth,
-     * so that a longer sequence number doesn't block a full state.
+     * Checks the size again, because concurrent commits share a write and can exceed {@link #sizeLimit()} together.
+     * Only the entries count as growth, so that a longer sequence number doesn't block a full state.
      */
     private void requireWithinLimit(StateRecord before, StateRecord next, int size) {
         long limit = store.sizeLimit() - HEADER_BYTES;

@@ -8,14 +8,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A back end that reads bytes with their version, and writes them if the version is unchanged. Implement {@link #read}, {@link
- * #write} and {@link #location}. {@link #lease} and {@link #state} then return the stores, which support partitions.
+ * A back end that reads bytes with their version, and writes them if the version is unchanged. Implement {@link #read},
+ * {@link #write} and {@link #location}. {@link #lease} and {@link #state} then return the stores, which support
+ * partitions.
  *
- * <p>The keys are {@code leases/<name>} and {@code states/<name>}, and the values are JSON in UTF-8. Keys are case-sensitive,
- * and may contain any character of a lease's name. The name of a partition's state contains {@code #}.
+ * <p>The keys are {@code leases/<name>} and {@code states/<name>}, and the values are JSON in UTF-8. Keys are
+ * case-sensitive, and may contain any character of a lease's name. The name of a partition's state contains {@code #}.
  *
- * <p>Implementations are thread-safe, and give every call a timeout. Any exception means that the outcome is unknown. Its message
- * is logged, so it must contain neither secrets nor values.
+ * <p>Implementations are thread-safe, and give every call a timeout. Any exception means that the outcome is unknown.
+ * Its message is logged, so it must contain neither secrets nor values.
  */
 public interface VersionedStore {
 
@@ -32,8 +33,8 @@ public interface VersionedStore {
     /**
      * Replaces a value atomically and durably, if its version is the expected one.
      *
-     * <p>A client that retries may report a conflict with its own first attempt. That is safe, because every conflict is followed
-     * by a read.
+     * <p>A client that retries may report a conflict with its own first attempt. That is safe, because every conflict
+     * is followed by a read.
      *
      * @param key the key
      * @param bytes the new value
@@ -45,8 +46,8 @@ public interface VersionedStore {
     String write(String key, byte[] bytes, @Nullable String expectedVersion) throws Exception;
 
     /**
-     * The address of a key, without secrets. It is also the id of a lease, so it must be the same for all instances, and must
-     * not change.
+     * The address of a key, without secrets. It is also the id of a lease, so it must be the same for all instances,
+     * and must not change.
      *
      * @param key the key
      * @return an address such as {@code s3://bucket/leases/orders}
@@ -54,11 +55,11 @@ public interface VersionedStore {
     String location(String key);
 
     /**
-     * Checks that a key can be written, without changing it. {@code LeaderLease.check()} and {@code --lease.check} call this, and
-     * then read the key. Does nothing by default.
+     * Checks that a key can be written, without changing it. {@code LeaderLease.check()} and {@code --lease.check} call
+     * this, and then read the key. Does nothing by default.
      *
      * @param key the key, which may not exist
-     * @throws io.leasehold.store.LeaseConfigurationException if a person has to change something first
+     * @throws io.leasehold.store.LeaseConfigurationException if the back end is misconfigured
      * @throws Exception if the check has no result
      */
     default void check(String key) throws Exception {}
@@ -79,10 +80,11 @@ public interface VersionedStore {
     }
 
     /**
-     * Lists keys, so that a starting instance finds all instances that share partitions, even after leases were deleted.
+     * Lists keys, so that a starting instance finds all instances that share partitions, even after leases were
+     * deleted.
      *
-     * @param prefix what the keys begin with
-     * @return by default empty, which means that the back end can't list its keys
+     * @param prefix the prefix of the keys
+     * @return the keys. The default is an empty {@code Optional}, which means that the back end can't list its keys
      * @throws Exception if the listing fails
      */
     default Optional<List<String>> list(String prefix) throws Exception {
@@ -95,7 +97,7 @@ public interface VersionedStore {
     }
 
     /**
-     * A lease in this back end. Does no I/O.
+     * Creates the store of a lease in this back end, without I/O.
      *
      * @param name the lease's name
      * @return a new store, for one instance
@@ -105,7 +107,7 @@ public interface VersionedStore {
     }
 
     /**
-     * The state of a lease in this back end. Does no I/O.
+     * Creates the store of a lease's state in this back end, without I/O.
      *
      * @param name the lease's name
      * @return a new store, for one instance

@@ -9,9 +9,9 @@ public final class VersionedValue {
     /**
      * Creates the value.
      *
-     * @param bytes not copied, so the caller must not change them
-     * @param version any text that the key never has with other bytes, not even after it was deleted. A hash or a random id
-     *     qualifies, but a counter that starts again doesn't
+     * @param bytes the contents. They aren't copied, so the caller must not change them
+     * @param version a text that is never reused for other bytes of this key, even after the key was deleted. A hash or
+     *     a random id qualifies, but a counter that starts again doesn't
      */
     public VersionedValue(byte[] bytes, String version) {
         this.bytes = bytes;

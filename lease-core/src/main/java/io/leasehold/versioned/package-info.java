@@ -1,4 +1,7 @@
-/** Leases and states in any back end that can replace a value conditionally. Start at {@link io.leasehold.versioned.VersionedStore}. */
+/**
+ * Leases and states in any back end that can replace a value conditionally. Start at
+ * {@link io.leasehold.versioned.VersionedStore}.
+ */
 @NullMarked
 package io.leasehold.versioned;
 

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 public final class CrashDetectors {
     private static final Logger LOG = LoggerFactory.getLogger(CrashDetectors.class);
 
-    /** The width of the column in a database. */
+    /** The width of the column {@code process} in the JDBC store. */
     private static final int MAX_PROCESS_LENGTH = 600;
 
     private final List<CrashDetector> detectors;
@@ -43,7 +43,7 @@ public final class CrashDetectors {
         detectors.add(detector);
     }
 
-    /** Disables all detectors for good, including those that are added later. */
+    /** Disables all detectors permanently, including those that are added later. */
     public void disable() {
         enabled = false;
     }

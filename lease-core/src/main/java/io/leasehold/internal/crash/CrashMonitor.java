@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks every second whether the leader's process has ended. The check runs on a worker, so it never delays a poll of the
- * lease. Without a certain answer, the standby waits for the ttl. Also keeps the {@link LeaderMarker} while this process leads.
- * Thread-safe.
+ * Checks every second whether the leader's process has ended. The check runs on a worker, so it never delays a poll of
+ * the lease. Without a certain answer, the standby waits for the ttl. Also keeps the {@link LeaderMarker} while this
+ * process leads. Thread-safe.
  */
 public final class CrashMonitor {
     /** The leader's process at the last poll, and when its lease was last seen to change. */
@@ -38,7 +38,7 @@ public final class CrashMonitor {
     private volatile long checkAtNs;
     private volatile String endedProcess = "";
 
-    /** A record whose writer has ended, by its marker. That says nothing about a later renewal. */
+    /** A record whose leader marker proves that its writer has ended. The proof doesn't apply to later renewals. */
     private volatile @Nullable LeaseRecord lastOfEnded;
 
     /** @param onCrash called when the leader's process has ended; must not block */
@@ -76,7 +76,8 @@ public final class CrashMonitor {
             checkAtNs = seenAtNs;
         }
         target = process.isEmpty() || process.equals(ownProcess) ? null : new Target(process, seenAtNs);
-        // Not on a worker: an application waits at its start only until the first poll has found a live leader.
+        // This check is synchronous, because a starting application stops waiting once the first poll finds a live
+        // leader.
         if (!polled && target != null && record != null && marker != null && marker.provesEndOf(record)) {
             lastOfEnded = record;
         }

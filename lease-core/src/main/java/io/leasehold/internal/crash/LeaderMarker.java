@@ -24,11 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An empty file in this kernel's memory, named after the leader's last confirmed renewal. It proves to an instance that starts
- * after a crash that the leader ran here, and not on a clone of this machine. The marker in a memory snapshot stops matching once
- * the leader has renewed twice elsewhere.
+ * The <em>leader marker</em>: an empty file in {@code /dev/shm}, named after the leader's last confirmed renewal. It is
+ * unrelated to the file store's directory marker, {@code marker.json}. Thread-safe.
  *
- * <p>A missing marker only costs a ttl, so every failure is quiet. Thread-safe.
+ * <p>An instance that starts after a crash takes it as proof that the leader ran on this kernel, and not on a clone of
+ * this machine. A leader marker in a memory snapshot stops matching once the leader has renewed twice elsewhere.
+ *
+ * <p>A missing leader marker only delays a takeover by a ttl, so failures are logged at debug level at most.
  */
 final class LeaderMarker {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderMarker.class);
@@ -41,14 +43,16 @@ final class LeaderMarker {
     private volatile @Nullable LeaseRecord renewal;
     private @Nullable Path file;
 
-    /** @param memory counts only if it is a memory file system */
+    /**
+     * @param memory the parent of the markers' directory. It is used only if it is on a memory file system
+     */
     LeaderMarker(LinuxCrashDetector host, Path memory, Clock clock) {
         this.host = host;
         this.memory = memory;
         this.clock = clock;
     }
 
-    /** Moves the marker to a confirmed renewal, on a worker. Never blocks or throws. */
+    /** Renames the marker for a confirmed renewal, on a worker. Never blocks or throws. */
     void renewed(LeaseRecord confirmed, Executor workers) {
         try {
             if (!LinuxCrashDetector.nameIn(confirmed.process()).isEmpty()) {
@@ -60,7 +64,7 @@ final class LeaderMarker {
         }
     }
 
-    /** No file is open when this returns, and a worker that runs later creates none. */
+    /** Deletes the marker. No file is open afterwards, and a pending update doesn't create one. */
     void remove() {
         renewal = null;
         update();
@@ -112,7 +116,10 @@ final class LeaderMarker {
         }
     }
 
-    /** A hash, so no text from the store becomes a path. Clones can draw equal ids, so it covers the epoch and the history. */
+    /**
+     * Returns a hash, so that no text from the store becomes a path. It includes the epoch and the history, because
+     * clones can generate equal random ids.
+     */
     private static String name(LeaseRecord record, long sequence) {
         String renewal = String.join(
                 "\n",
@@ -124,7 +131,10 @@ final class LeaderMarker {
         return UUID.nameUUIDFromBytes(renewal.getBytes(StandardCharsets.UTF_8)).toString();
     }
 
-    /** Any user can create this name first, and a disk could be shared with a clone. */
+    /**
+     * Returns this user's directory of markers. It must be private, because any user could have created it first. It
+     * must be in memory, because a clone could share a disk.
+     */
     private Path directory(boolean create) throws IOException {
         int user = host.user();
         Path directory = memory.resolve("leasehold-" + Integer.toUnsignedString(user));
@@ -142,7 +152,7 @@ final class LeaderMarker {
         return host.isTmpfs((Long) Files.getAttribute(path, "unix:dev"));
     }
 
-    /** Deletes the markers of crashed leaders. A file notes the hour, so that many leases don't each list the directory. */
+    /** Deletes the markers of crashed leaders. A file named after the hour limits this to one listing an hour. */
     private void removeLeftovers(Path directory) throws IOException {
         if (!directory
                 .resolve("cleaned-" + clock.millis() / KEPT.toMillis())

@@ -12,12 +12,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads from {@code /proc} whether a process on this host has ended. A process is identified by the host's boot id, the PID and
- * time namespaces, its PID and its start time.
+ * Reads from {@code /proc} whether a process on this host has ended. A process is identified by the host's boot id, the
+ * PID and time namespaces, its PID and its start time.
  *
- * <p>Machines that were restored from one snapshot share the boot id and the namespaces. So a missing process counts as ended
- * only if it was seen running here before, or has left a {@link LeaderMarker}. A process on a clone with the same PID and start
- * time can't be told apart.
+ * <p>Machines that were restored from one snapshot share the boot id and the namespaces. So a missing process counts as
+ * ended only if it was seen running here before, or has left a {@link LeaderMarker}. A process on a clone with the same
+ * PID and start time can't be told apart.
  */
 final class LinuxCrashDetector implements CrashDetector {
     private enum Presence {
@@ -33,7 +33,7 @@ final class LinuxCrashDetector implements CrashDetector {
     private static final Pattern ONE_PID_NAMESPACE = Pattern.compile("(?m)^NSpid:\\s+\\d+$");
     private static final Pattern FILE_SYSTEM_USER = Pattern.compile("(?m)^Uid:.*\\s(\\d+)$");
 
-    // Counted from the field after the program's name, which may contain blanks.
+    // Indexes in /proc/<pid>/stat, counted from the field after the program's name, which may contain blanks.
     private static final int STATE = 0;
     private static final int THREADS = 17;
     private static final int START_TIME = 19;
@@ -62,12 +62,17 @@ final class LinuxCrashDetector implements CrashDetector {
         return hasEnded(process, process.equals(seenHere) ? Set.of(Presence.ABSENT, Presence.REPLACED) : Set.of());
     }
 
-    /** For a process that has left a marker. Its PID has to be unused, because CRIU restores a process with the same one. */
+    /**
+     * Checks a process that has left a {@link LeaderMarker}. Its PID must be unused, because CRIU restores a process
+     * with the same PID.
+     */
     boolean hasEndedHere(String process) throws IOException {
         return hasEnded(process, Set.of(Presence.ABSENT));
     }
 
-    /** Checks last that the host is still the same and shows all processes, because this process may have been migrated. */
+    /**
+     * Checks last that the host is still the same and shows all processes, because this process may have been migrated.
+     */
     private boolean hasEnded(String process, Set<Presence> gone) throws IOException {
         Matcher name = NAME.matcher(process);
         if (!name.matches() || !name.group(1).equals(ownBoot())) {
@@ -81,7 +86,9 @@ final class LinuxCrashDetector implements CrashDetector {
         return ended && process.equals(name(name.group(2), name.group(3)));
     }
 
-    /** This detector's name among those of a lease record; empty if there is none. */
+    /**
+     * Picks this detector's entry from the process names in a lease record. Returns an empty string if there is none.
+     */
     static String nameIn(String processes) {
         for (String name : processes.split(" ", -1)) {
             if (NAME.matcher(name).matches()) {
@@ -110,7 +117,9 @@ final class LinuxCrashDetector implements CrashDetector {
         return Integer.parseUnsignedInt(user.group(1));
     }
 
-    /** Goes by the device, because a path can have several mounts, and {@code FileStore} may report a hidden one. */
+    /**
+     * Matches the device number, because a path can have several mounts, and {@code FileStore} may report a hidden one.
+     */
     boolean isTmpfs(long device) throws IOException {
         long major = (device >> 8) & 0xfff;
         long minor = (device & 0xff) | ((device >> 12) & 0xfff00);

@@ -15,15 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that Leasehold knows about one database product. The defaults use common SQL, and leave out what has no common
- * form. To add a database, extend this class, and list it in {@link Dialects}. Immutable.
+ * Everything that Leasehold knows about one database product. The defaults use common SQL, and leave out what has no
+ * common form. To add a database, extend this class, and list it in {@link Dialects}. Immutable.
  */
 public abstract class Dialect {
     static final Logger LOG = LoggerFactory.getLogger(Dialect.class);
 
     // Recognizing the database.
 
-    /** Its part in the names of the scripts, such as {@code schema-<name>.sql}; null if it has none. */
+    /** Returns the database's name in scripts such as {@code schema-<name>.sql}, or null if it has no scripts. */
     public abstract @Nullable String scriptName();
 
     /** @param product the name that a driver reports, for every server that speaks its protocol */
@@ -43,7 +43,7 @@ public abstract class Dialect {
         return true;
     }
 
-    /** Null unless the failure has a code of this database. */
+    /** Classifies a failure by this database's own error codes. Returns null for any other code. */
     @Nullable
     SqlFailure classify(SQLException failure) {
         return null;
@@ -52,12 +52,12 @@ public abstract class Dialect {
     /** Logs the settings that weaken a guarantee. */
     public abstract void logWarnings(SqlSession session) throws SQLException;
 
-    /** This dialect, adapted to the server's settings and to the state table. Asked before each term. */
+    /** Adapts this dialect to the server's settings and to the state table, before a term opens. */
     public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {
         return this;
     }
 
-    /** Adds what the state table of an earlier release lacks. Leasehold also works without it. */
+    /** Upgrades the state table of an earlier release. Leasehold also works without the upgrade. */
     public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {}
 
     /** Leaves the connection usable after the migration script has failed. */
@@ -75,7 +75,7 @@ public abstract class Dialect {
     /** Throws if the warning says that a failover can lose a write that has succeeded. */
     public void requireDurable(SQLWarning warning) throws SQLException {}
 
-    /** Null if the database or the driver has none. */
+    /** Returns null if the database or its driver doesn't support notifications. */
     public @Nullable Notices notices(Connection connection) throws SQLException {
         return null;
     }
@@ -85,12 +85,14 @@ public abstract class Dialect {
         return null;
     }
 
-    /** An expression for the SHA-256 of the column {@code entries}, in hex digits; null if the database computes none. */
+    /**
+     * An expression for the SHA-256 of the column {@code entries}, in hex digits; null if the database computes none.
+     */
     public @Nullable String entriesDigest() {
         return null;
     }
 
-    /** Whether a write names the entries that it replaces by their digest, and not by their text. */
+    /** Whether the condition of a write compares the digest of the old entries instead of their text. */
     public boolean comparesEntriesByDigest() {
         return false;
     }
@@ -102,12 +104,15 @@ public abstract class Dialect {
 
     // The locks on the state's row. Each method receives a statement that ends with its condition.
 
-    /** An update that commits by itself. */
+    /** Completes an update that runs in auto-commit mode. */
     public String updateAlone(String update) {
         return update;
     }
 
-    /** An update in a transaction. Like the next two, it gets its last parameter from {@link #bindIdleLimit}. */
+    /**
+     * Completes an update that runs in a transaction. {@link #bindIdleLimit} binds any parameter that is added here, in
+     * {@link #lock} or in {@link #fences}.
+     */
     public String updateInTransaction(String update) {
         return update;
     }
@@ -118,16 +123,16 @@ public abstract class Dialect {
     }
 
     /**
-     * Queries that fail or find nothing if a successor has updated the row, and make a later one wait. They run in turn until
-     * one finds the row.
+     * Returns the queries that fence a transaction. They fail or find nothing after a successor has updated the row.
+     * Otherwise their lock makes a successor wait. The caller runs them in order until one finds the row.
      */
     public List<String> fences(String select) {
         return List.of(select + " for update");
     }
 
     /**
-     * Why a statement on the state's row has lost against another transaction, and the remedy; null if only a deadlock can
-     * cause that.
+     * Explains a conflict on the state's row, and names the remedy. Returns null if Leasehold's statements conflict
+     * only in a deadlock.
      */
     public @Nullable String explainConflict(String stateTable, boolean isOnlyFence) {
         return "At repeatable read and serializable, this happens if another commit of the lease has changed the state since the"
@@ -140,32 +145,38 @@ public abstract class Dialect {
         Outcome run() throws SQLException;
     }
 
-    /** Tells another connection how a transaction has ended. */
+    /** Queries the outcome of a transaction through another connection. */
     public interface Outcome {
         /** Throws unless the transaction has ended. */
         boolean isCommit(Connection other) throws SQLException;
     }
 
-    /** Null if a conflict ends the whole transaction, or if the fence would have the same conflict. */
+    /**
+     * Sets a savepoint. Returns null if a conflict ends the whole transaction, or if the fence would have the same
+     * conflict.
+     */
     public @Nullable Undo savepoint(Connection transaction) throws SQLException {
         return null;
     }
 
-    /** Makes the database end the transaction if it is idle for so long, so that a frozen leader loses its locks. */
+    /** Makes the database end the transaction after the given idle time, so that a frozen leader loses its locks. */
     public void setIdleLimit(Connection transaction, Duration limit) throws SQLException {}
 
-    /** For a database on which the statement that takes the lock sets that limit. */
+    /** Binds the idle limit, if this database sets it within the statement that takes the lock. */
     public void bindIdleLimit(PreparedStatement statement, int parameter, Duration limit) throws SQLException {}
 
     /** Removes a limit that would outlive its transaction. */
     public void clearIdleLimit(Connection connection) throws SQLException {}
 
-    /** Returns whether it has changed a row. */
+    /** An update that returns whether it has changed a row. */
     public interface Update {
         boolean run() throws SQLException;
     }
 
-    /** Runs the update that opens an epoch. A database without an idle limit has to get rid of a frozen leader's lock here. */
+    /**
+     * Runs the update that opens an epoch. A database without an idle limit has to get rid of a frozen leader's lock
+     * here.
+     */
     public boolean asSuccessor(SqlSession session, SqlSession.Others others, Update update) throws SQLException {
         return update.run();
     }
@@ -173,14 +184,17 @@ public abstract class Dialect {
     // The application's transactions.
 
     /**
-     * A query with the parameters table and schema, which may be empty. It returns a text that only this table on this server
-     * has, or no row if the user can't select and update the table. It must not fail then. Null if there is no such query.
+     * Returns a query that identifies a table and its server, or null if the database has no such query. The parameters
+     * are the table and the schema, which may be empty. If the user can't select and update the table, the query must
+     * return no row instead of failing.
      */
     public @Nullable String tableIdentity() {
         return null;
     }
 
-    /** Like {@link #tableIdentity}, but ignores the privileges. It may also take the table for granted, to be faster. */
+    /**
+     * Like {@link #tableIdentity}, but ignores the privileges. It may also assume that the table exists, to be faster.
+     */
     public @Nullable String presumedIdentity() {
         return tableIdentity();
     }
@@ -196,12 +210,15 @@ public abstract class Dialect {
         return 0;
     }
 
-    /** Finds out whether a transaction is still the one that has begun. */
+    /** Detects that the database has rolled a transaction back and silently begun another one. */
     public interface RollbackWatch {
         boolean hasRolledBack() throws SQLException;
     }
 
-    /** To be called at the start of a transaction. Null unless the database goes on with a new transaction after a rollback. */
+    /**
+     * Starts the watch at the beginning of a transaction. Returns null unless this database silently begins a new
+     * transaction after a rollback.
+     */
     public @Nullable RollbackWatch watchForRollback(Connection transaction) throws SQLException {
         return null;
     }

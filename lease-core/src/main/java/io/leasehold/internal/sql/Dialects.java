@@ -26,7 +26,7 @@ public final class Dialects {
         return UNTESTED;
     }
 
-    /** For rules that hold for all servers of one protocol. Sends no statement. */
+    /** Chooses by the driver, without a statement. Use it for rules that hold for all servers of one protocol. */
     public static Dialect ofDriver(Connection connection) throws SQLException {
         String product = Dialect.productOf(connection);
         return TESTED.stream()

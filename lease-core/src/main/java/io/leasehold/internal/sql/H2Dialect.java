@@ -53,7 +53,7 @@ final class H2Dialect extends Dialect {
         execute(connection, "set exclusive 0");
     }
 
-    /** If the update waits for the lock of an idle transaction, another session ends that one. That needs admin rights. */
+    /** If an idle transaction blocks the update, a second session aborts that transaction. This needs admin rights. */
     @Override
     public boolean asSuccessor(SqlSession session, SqlSession.Others others, Update update) throws SQLException {
         String sql = "select abort_session(blocker.session_id) from information_schema.sessions successor"

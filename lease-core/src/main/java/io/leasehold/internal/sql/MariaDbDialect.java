@@ -3,12 +3,12 @@ package io.leasehold.internal.sql;
 import java.sql.SQLException;
 import java.util.List;
 
-/** What MariaDB does differently from MySQL. */
+/** MariaDB, as far as it differs from MySQL. */
 final class MariaDbDialect extends MysqlDialect {
     /**
-     * Snapshot isolation would fail every transaction during which another one has written the state. The statements check the
-     * latest version of the row themselves. It is a comment, because MySQL's driver doesn't run a query that begins with
-     * {@code set}.
+     * Turns off snapshot isolation for one statement. Otherwise a transaction would fail whenever another one has
+     * written the state since it began. The statements check the latest version of the row themselves. The prefix is an
+     * executable comment, because MySQL's driver doesn't run a query that begins with {@code set}.
      */
     private static final String WITHOUT_SNAPSHOT = "/*M! set statement innodb_snapshot_isolation = 0 for */ ";
 
@@ -57,7 +57,7 @@ final class MariaDbDialect extends MysqlDialect {
         return super.fences(select).stream().map(onLatestRow::concat).toList();
     }
 
-    /** Together they cover all transactions, and take precedence over {@code idle_transaction_timeout}. */
+    /** These two timeouts cover all transactions, and take precedence over {@code idle_transaction_timeout}. */
     @Override
     List<String> idleTimeouts() {
         return List.of("idle_write_transaction_timeout", "idle_readonly_transaction_timeout");

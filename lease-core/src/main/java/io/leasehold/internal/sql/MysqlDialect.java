@@ -44,7 +44,7 @@ class MysqlDialect extends Dialect {
         return value(connection, "select version()");
     }
 
-    /** These SQL states say too little without the code. */
+    /** Also checks the vendor code, because these SQL states are ambiguous. */
     @Override
     @Nullable
     SqlFailure classify(SQLException failure) {
@@ -91,7 +91,7 @@ class MysqlDialect extends Dialect {
         return "sha2(convert(entries using utf8mb4), 256)";
     }
 
-    /** The old entries then take no room in the packet. */
+    /** With a digest, the old entries don't count against {@code max_allowed_packet}. */
     @Override
     public boolean comparesEntriesByDigest() {
         return true;
@@ -135,7 +135,7 @@ class MysqlDialect extends Dialect {
         }
     }
 
-    /** What a variable was before the first lock of the transaction. One that is not set is a text. */
+    /** SQL for the variable's original value. The cast is needed because an unset user variable is a string. */
     private static String before(String name) {
         return "cast(coalesce(" + kept(name) + ", @@" + name + ") as signed)";
     }
@@ -196,7 +196,10 @@ class MysqlDialect extends Dialect {
         return "concat('leasehold-', ?, '-', " + connectionId + ")";
     }
 
-    /** A rollback removes the savepoint. So does the implicit commit of a DDL statement, which loses nothing. */
+    /**
+     * Detects a rollback by the loss of a savepoint. The implicit commit of a DDL statement also removes the savepoint,
+     * but loses no work, so the rollback counter must have changed too.
+     */
     @Override
     public RollbackWatch watchForRollback(Connection transaction) throws SQLException {
         long rollbacksBefore = rollbacks(transaction);

@@ -4,7 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 
-/** How a database notifies its sessions. */
+/** A database's notifications between sessions, such as PostgreSQL's {@code LISTEN} and {@code NOTIFY}. */
 public interface Notices {
     String listen(String channel);
 

@@ -20,11 +20,10 @@ import org.postgresql.util.ServerErrorMessage;
 final class PostgresDialect extends Dialect {
     /** The SQL state of a statement that may have completed. */
     private static final String OUTCOME_UNKNOWN = "40003";
-    /** Lasts for the rest of the transaction. */
+    /** Sets the idle timeout for the rest of the transaction. */
     private static final String IDLE_LIMIT =
             " and set_config('idle_in_transaction_session_timeout', ?, true) is not null";
-    // Transactions that share the lock of a row can keep a writer waiting for ever. So all queue for an advisory lock
-    // first.
+    // Shared row locks can starve a writer, so readers and writers first queue for an advisory lock.
     private static final String QUEUE_AS_READER =
             " and pg_advisory_xact_lock_shared(hashtextextended(name, tableoid::bigint)) is not null";
     private static final String QUEUE_AS_WRITER =
@@ -116,7 +115,10 @@ final class PostgresDialect extends Dialect {
         return "create unique index on " + stateTable + " (name, epoch)";
     }
 
-    /** Looks first, because the lock holds up the commits of all leases. Looks again, because others may start too. */
+    /**
+     * Adds the index on the epoch. It checks for the index before it locks the table, because the lock blocks the
+     * commits of all leases. It checks again under the lock, because another instance may be starting too.
+     */
     @Override
     public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {
         String isMissing = "not exists (" + findEpochKey(stateTable) + ")";
@@ -144,7 +146,7 @@ final class PostgresDialect extends Dialect {
         }
     }
 
-    /** These settings lose acknowledged commits in a crash, or hide the warning about unreplicated ones. */
+    /** Overrides settings that lose acknowledged commits in a crash, or hide the warning about unreplicated commits. */
     @Override
     public void prepareSession(SqlSession session, @Nullable String next) throws SQLException {
         String sql = "select name, before, set_config(name, wanted, false) from (values"
@@ -205,16 +207,16 @@ final class PostgresDialect extends Dialect {
         return update + IDLE_LIMIT + QUEUE_AS_WRITER;
     }
 
-    /** After {@code for update}, the next update would count as a change of the key. */
+    /** Avoids {@code for update}, after which the next update would count as a change of the key. */
     @Override
     public String lock(String select) {
         return select + IDLE_LIMIT + QUEUE_AS_WRITER + " for no key update";
     }
 
     /**
-     * At repeatable read, {@code for share} fails after any update of the row, and {@code for key share} only after a change of
-     * a key. With a unique index on the epoch, every takeover is such a change, whichever release performs it. The index may
-     * have been dropped since the term began.
+     * At repeatable read, {@code for share} fails after any update of the row, and {@code for key share} only after a
+     * change of a key. With a unique index on the epoch, every takeover is such a change, whichever release performs
+     * it. The index may have been dropped since the term began.
      */
     @Override
     public List<String> fences(String select) {
@@ -237,7 +239,7 @@ final class PostgresDialect extends Dialect {
                 : null;
     }
 
-    /** Not JDBC's savepoints, which a JTA transaction refuses. */
+    /** Uses SQL, because a JTA transaction refuses JDBC's savepoint methods. */
     @Override
     public Undo savepoint(Connection transaction) throws SQLException {
         execute(transaction, "savepoint leasehold");

@@ -5,13 +5,13 @@ import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLTransientConnectionException;
 import java.util.Set;
 
-/** What a database's refusal means. */
+/** The kinds of SQL failure that Leasehold distinguishes. */
 public enum SqlFailure {
-    /** The row is there already. */
+    /** The row already exists. */
     DUPLICATE,
-    /** The statement lost against another and was undone; nothing was written. */
+    /** The statement conflicted with another transaction and was rolled back. Nothing was written. */
     CONFLICT,
-    /** An earlier statement has failed, and the transaction takes no further one. */
+    /** An earlier statement has failed, and the transaction accepts no more statements. */
     ABORTED,
     NO_TABLE,
     OTHER_COLUMNS,
@@ -26,7 +26,7 @@ public enum SqlFailure {
     public static final String POOLER_ADVICE =
             "With PgBouncer in transaction mode, add prepareThreshold=0 to the JDBC URL,"
                     + " or set max_prepared_statements in PgBouncer 1.21 or later.";
-    /** The SQL state for a column that is not the one that is meant. */
+    /** The SQL state for a column that is missing or has unexpected contents. */
     public static final String OTHER_COLUMN = "42703";
 
     private static final Set<String> HARMLESS_CLASSES = Set.of("08", "40", "53", "57");
@@ -41,7 +41,7 @@ public enum SqlFailure {
         }
         return switch (String.valueOf(failure.getSQLState())) {
             case "23505" -> DUPLICATE;
-            // 40003 is in the same class, and says that the outcome is not known.
+            // 40003 is omitted, because it means that the outcome is unknown.
             case "40001", "40002" -> CONFLICT;
             case "25006" -> READ_ONLY;
             case "42S02", "3F000" -> NO_TABLE;
@@ -53,7 +53,10 @@ public enum SqlFailure {
         };
     }
 
-    /** Whether the failure is one of the connection, of concurrency, of resources or of an operator's. */
+    /**
+     * Whether the failure concerns the connection, concurrency, resources or an operator's intervention. Such a failure
+     * may be temporary, and its message quotes no column values.
+     */
     public static boolean showsNoValue(SQLException failure) {
         if (failure instanceof SQLTransientConnectionException
                 || failure instanceof SQLNonTransientConnectionException) {
@@ -63,7 +66,7 @@ public enum SqlFailure {
         return HARMLESS_CLASSES.stream().anyMatch(state::startsWith);
     }
 
-    /** The failure in one line that shows no value of any column. */
+    /** Describes the failure by its type and codes, without any column values. */
     public static String code(SQLException failure) {
         return failure.getClass().getSimpleName() + ", SQL state " + failure.getSQLState() + ", code "
                 + failure.getErrorCode();

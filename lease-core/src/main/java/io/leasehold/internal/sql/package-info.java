@@ -1,4 +1,4 @@
-/** What differs between SQL databases: one {@link io.leasehold.internal.sql.Dialect} for each. Not API. */
+/** The differences between SQL databases, with one {@link io.leasehold.internal.sql.Dialect} for each. Not API. */
 @NullMarked
 package io.leasehold.internal.sql;
 
