@@ -215,14 +215,14 @@ public record LeaseSettings(
         if (value.isBlank() || value.length() > MAX_TEXT || !Texts.isPlain(value)) {
             throw new InvalidSettingException(
                     setting,
-                    "'" + shown(value) + "'",
+                    "'" + printable(value) + "'",
                     "it must have 1 to " + MAX_TEXT + " characters, not only blanks, and no control characters",
                     "Choose a short plain text.");
         }
     }
 
     /** Shortens a text and replaces its control characters, so that it fits on one log line. */
-    private static String shown(String value) {
+    private static String printable(String value) {
         String start = value.length() > MAX_TEXT ? value.substring(0, MAX_TEXT) + "..." : value;
         return start.replaceAll("[\\p{Cc}\\p{Cs}]", "?");
     }

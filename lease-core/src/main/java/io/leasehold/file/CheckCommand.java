@@ -28,7 +28,7 @@ final class CheckCommand {
     private static final Pattern KIND = Pattern.compile("\"kind\"\\s*:\\s*\"(lease|state)\"");
 
     /** One step of the check. It returns a warning or null, and throws if the step fails. */
-    private interface Trial {
+    private interface Step {
         @Nullable
         String run() throws IOException, InterruptedException;
     }
@@ -36,7 +36,7 @@ final class CheckCommand {
     private final Path path;
     private final DirectoryCheck check;
     private final PrintStream out;
-    private final List<Path> own = new ArrayList<>();
+    private final List<Path> createdFiles = new ArrayList<>();
     private boolean failed;
 
     private CheckCommand(Path path, PrintStream out) {
@@ -48,18 +48,18 @@ final class CheckCommand {
     /** Exits with 0 if the directory is suitable, with 1 if it isn't, and with 2 if the arguments are wrong. */
     public static void main(String[] arguments) throws IOException {
         if (arguments.length == 2 && arguments[0].equals("check")) {
-            System.exit(new CheckCommand(Path.of(arguments[1]), System.out).isFit() ? 0 : 1);
+            System.exit(new CheckCommand(Path.of(arguments[1]), System.out).isSuitable() ? 0 : 1);
         } else if (arguments.length == 3 && arguments[0].equals("answer")) {
-            System.exit(answers(Path.of(arguments[1]), Path.of(arguments[2])) ? 0 : 1);
+            System.exit(runAsChild(Path.of(arguments[1]), Path.of(arguments[2])) ? 0 : 1);
         }
         System.err.println("Usage: java -jar lease-core.jar check PATH");
         System.exit(2);
     }
 
-    private boolean isFit() {
+    private boolean isSuitable() {
         attempt("path", () -> {
             DirectoryCheck.requireAbsolute(path);
-            check.requirePlace();
+            check.requireValidPath();
             return null;
         });
         if (failed) {
@@ -70,9 +70,9 @@ final class CheckCommand {
             tryEverything();
         } finally {
             if (isNew) {
-                own.add(path);
+                createdFiles.add(path);
             }
-            own.stream().filter(Files::exists).forEach(this::delete);
+            createdFiles.stream().filter(Files::exists).forEach(this::delete);
         }
         return !failed;
     }
@@ -81,7 +81,7 @@ final class CheckCommand {
         try {
             FILES.delete(file);
         } catch (IOException e) {
-            fail("delete", unfit("fails with " + e));
+            fail("delete", unsuitable("fails with " + e));
         }
     }
 
@@ -99,7 +99,7 @@ final class CheckCommand {
         }
         attempt("contents", this::readContents);
         Mount mount = Mount.of(path);
-        attempt("file system" + (mount == null ? "" : " " + mount.type()), () -> doubt(mount));
+        attempt("file system" + (mount == null ? "" : " " + mount.type()), () -> warning(mount));
         attempt("exclusive creation", () -> {
             require(!isCreated(first), "creates a file that is there already");
             return null;
@@ -113,7 +113,7 @@ final class CheckCommand {
             require(found != null && found[0] == 2, "shows old contents after a rename");
             return null;
         });
-        attempt("another process", () -> askAnotherProcess(first));
+        attempt("another process", () -> tryChildProcess(first));
         attempt("clock", this::compareClocks);
     }
 
@@ -125,7 +125,7 @@ final class CheckCommand {
         if (marker == null) {
             check.requireEmpty(names, "the marker from a backup");
         } else if (!KIND.matcher(new String(marker, StandardCharsets.UTF_8)).find()) {
-            throw new MarkerException(markerFile + " is damaged", "Restore it, or use an empty directory.", null);
+            throw new WrongDirectoryException(markerFile + " is damaged", "Restore it, or use an empty directory.", null);
         }
         Optional<String> newest = names.stream()
                 .filter(TermNames::isTerm)
@@ -136,7 +136,7 @@ final class CheckCommand {
         return null;
     }
 
-    private static @Nullable String doubt(@Nullable Mount mount) {
+    private static @Nullable String warning(@Nullable Mount mount) {
         Mount.Flaw flaw = mount == null ? null : mount.flaw();
         if (flaw != null && flaw.isCertain()) {
             throw new LeaseConfigurationException("The directory " + flaw.what() + ".", flaw.action());
@@ -157,10 +157,10 @@ final class CheckCommand {
         } catch (FileAlreadyExistsException e) {
             return null;
         }
-        throw unfit("links a name that is there already");
+        throw unsuitable("links a name that is there already");
     }
 
-    private @Nullable String askAnotherProcess(Path first) throws IOException, InterruptedException {
+    private @Nullable String tryChildProcess(Path first) throws IOException, InterruptedException {
         Path answer = newFile();
         Process other = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -178,7 +178,7 @@ final class CheckCommand {
     }
 
     /** Runs in the child process, which has to find the first file and create the second. */
-    private static boolean answers(Path first, Path answer) throws IOException {
+    private static boolean runAsChild(Path first, Path answer) throws IOException {
         return isListed(first) && !isCreated(first) && isCreated(answer);
     }
 
@@ -212,22 +212,22 @@ final class CheckCommand {
     /** Returns the name of a temporary file. If the command leaves the file behind, the lease's cleanup deletes it. */
     private Path newFile() {
         Path file = path.resolve(".0." + UUID.randomUUID() + ".tmp");
-        own.add(file);
+        createdFiles.add(file);
         return file;
     }
 
-    private void attempt(String what, Trial trial) {
+    private void attempt(String what, Step step) {
         try {
-            String doubt = trial.run();
-            print(doubt == null ? "pass" : "warn", what, doubt);
+            String warning = step.run();
+            print(warning == null ? "pass" : "warn", what, warning);
         } catch (LeaseConfigurationException e) {
             fail(what, e);
         } catch (IOException e) {
             LeaseConfigurationException known = check.refusal(e);
-            fail(what, known != null ? known : unfit("fails with " + e));
+            fail(what, known != null ? known : unsuitable("fails with " + e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            fail(what, unfit("was not tried to the end"));
+            fail(what, unsuitable("was not tried to the end"));
         }
     }
 
@@ -242,11 +242,11 @@ final class CheckCommand {
 
     private static void require(boolean holds, String otherwise) {
         if (!holds) {
-            throw unfit(otherwise);
+            throw unsuitable(otherwise);
         }
     }
 
-    private static LeaseConfigurationException unfit(String what) {
+    private static LeaseConfigurationException unsuitable(String what) {
         return new LeaseConfigurationException(
                 "The file system " + what + ".", "Use a local disk or NFS, or keep the lease in another store.");
     }

@@ -52,7 +52,7 @@ final class DirectoryCheck {
 
     /** Checks the directory, and creates it if the options allow that. A temporary failure is only logged. */
     void check(EpochDirectory directory) {
-        requirePlace();
+        requireValidPath();
         try {
             probe(directory);
         } catch (IOException e) {
@@ -73,7 +73,7 @@ final class DirectoryCheck {
      * @throws IOException when the failure may be temporary
      */
     void requireUsable(EpochDirectory directory, @Nullable Mount mount) throws IOException {
-        requirePlace();
+        requireValidPath();
         Mount.Flaw flaw = mount == null ? null : mount.flaw();
         if (flaw != null && flaw.isCertain()) {
             throw unsuitable(flaw.what(), flaw.action(), null);
@@ -96,7 +96,7 @@ final class DirectoryCheck {
 
     /** Creates a directory that holds only other directories. Throws like {@link #requireUsable}. */
     void requireCreated() throws IOException {
-        requirePlace();
+        requireValidPath();
         try {
             files.createDirectory(path);
         } catch (IOException e) {
@@ -112,7 +112,7 @@ final class DirectoryCheck {
     void requireEmpty(List<String> names, String marker) throws IOException {
         List<String> others = others(names);
         if (!others.isEmpty()) {
-            throw new MarkerException(
+            throw new WrongDirectoryException(
                     path + " has no marker, but holds " + others.get(0)
                             + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : ""),
                     "Use an empty directory. If this is the right one and its marker was lost, write " + marker
@@ -150,7 +150,7 @@ final class DirectoryCheck {
      *
      * @throws LeaseConfigurationException if the directory doesn't exist and can't be created
      */
-    void requirePlace() {
+    void requireValidPath() {
         requireSupported();
         Path parent = path.getParent();
         if (parent == null) {
@@ -189,8 +189,8 @@ final class DirectoryCheck {
                             + " the directory also needs the setgid bit (chmod g+s).",
                     e);
         }
-        if (e instanceof MarkerException marker) {
-            return unsuitable("cannot be used: " + marker.problem(), marker.action(), e);
+        if (e instanceof WrongDirectoryException wrong) {
+            return unsuitable("cannot be used: " + wrong.problem(), wrong.action(), e);
         }
         if (String.valueOf(e.getMessage()).contains("File name too long")) {
             return unsuitable("is too long for the file system", "Choose a shorter path.", e);

@@ -110,7 +110,7 @@ final class DirectoryWatcher {
     /** Waits for a change and notifies the subscribers. Returns false if the service is closed. */
     private boolean watch() {
         try {
-            tell(service.take());
+            notifySubscribers(service.take());
             return true;
         } catch (ClosedWatchServiceException e) {
             return false;
@@ -120,12 +120,12 @@ final class DirectoryWatcher {
         }
     }
 
-    private void tell(WatchKey key) {
+    private void notifySubscribers(WatchKey key) {
         try {
             List<WatchEvent<?>> events = key.pollEvents();
             for (Subscriber subscriber : subscribers.getOrDefault(key, List.of())) {
                 if (events.stream().anyMatch(event -> concerns(event, subscriber))) {
-                    tell(subscriber);
+                    notifySubscriber(subscriber);
                 }
             }
         } finally {
@@ -134,7 +134,7 @@ final class DirectoryWatcher {
     }
 
     /** Catches all failures, so that the other subscribers are still notified. */
-    private static void tell(Subscriber subscriber) {
+    private static void notifySubscriber(Subscriber subscriber) {
         try {
             subscriber.onChange.run();
         } catch (RuntimeException | Error e) {

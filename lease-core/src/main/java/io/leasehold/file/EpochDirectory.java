@@ -44,7 +44,7 @@ final class EpochDirectory {
     static final int MARKER_LIMIT = 64 * 1024;
 
     /** The directory's inode and the marker's id, from the first read of the marker. */
-    private record Seen(long identity, String id) {}
+    private record KnownMarker(long identity, String id) {}
 
     private final Path path;
     private final Kind kind;
@@ -54,7 +54,7 @@ final class EpochDirectory {
     private final TermNames termNames;
     private final LinkTarget target;
     private final boolean ofPartition;
-    private volatile @Nullable Seen seen;
+    private volatile @Nullable KnownMarker knownMarker;
     private volatile String reported = "";
 
     EpochDirectory(Path path, Kind kind, String leaseName, FileOperations files) {
@@ -115,15 +115,15 @@ final class EpochDirectory {
 
     /** Lists the epochs that have a file. Throws {@link NoSuchFileException} if the directory is missing. */
     NavigableSet<Long> epochs() throws IOException {
-        return withoutStrangers(termNames.select(files.list(path)));
+        return withoutStrayEpochs(termNames.select(files.list(path)));
     }
 
     /** Like {@link #epochs()}, but doesn't retry after a stale file handle. */
     NavigableSet<Long> epochsOnce() throws IOException {
-        return withoutStrangers(termNames.select(files.withoutReopening().list(path)));
+        return withoutStrayEpochs(termNames.select(files.withoutReopening().list(path)));
     }
 
-    private NavigableSet<Long> withoutStrangers(NavigableSet<Long> epochs) {
+    private NavigableSet<Long> withoutStrayEpochs(NavigableSet<Long> epochs) {
         long lower = 0;
         for (long epoch : epochs) {
             if (epoch - lower > LeaseSnapshot.LARGEST_GAP) {
@@ -175,7 +175,7 @@ final class EpochDirectory {
     }
 
     /** Like {@link #replace}, but the new contents survive a power failure. */
-    void replaceForGood(long epoch, byte[] contents) throws IOException {
+    void replaceDurably(long epoch, byte[] contents) throws IOException {
         replace(epoch, contents);
         files.sync(path);
     }
@@ -196,7 +196,7 @@ final class EpochDirectory {
     /**
      * Returns the id in the directory marker, or null if the marker or the directory is missing.
      *
-     * @throws MarkerException if the marker is damaged or names another kind or lease, or if a symbolic link now leads
+     * @throws WrongDirectoryException if the marker is damaged or names another kind or lease, or if a symbolic link now leads
      *     to a copy of the directory
      */
     @Nullable
@@ -206,19 +206,19 @@ final class EpochDirectory {
             return restoredMarkerId();
         }
         String id = id(contents);
-        Seen before = seen;
+        KnownMarker before = knownMarker;
         if (before == null || before.id.equals(id)) {
             target.requireUnchanged();
         }
         if (before == null) {
-            seen = new Seen(files.identity(path), id);
+            knownMarker = new KnownMarker(files.identity(path), id);
         }
         return id;
     }
 
     /** Restores a deleted marker, but only if this is still the directory in which this process read it. */
     private @Nullable String restoredMarkerId() throws IOException {
-        Seen before = seen;
+        KnownMarker before = knownMarker;
         try {
             if (before == null || before.identity == 0 || before.identity != files.identity(path)) {
                 return null;
@@ -233,19 +233,19 @@ final class EpochDirectory {
         return before.id;
     }
 
-    private String id(byte[] contents) throws MarkerException {
+    private String id(byte[] contents) throws WrongDirectoryException {
         Marker marker;
         try {
             Json.requireWhole(contents, MARKER_LIMIT);
             marker = Json.readMarker(contents);
         } catch (UnreadableException e) {
-            throw new MarkerException(
+            throw new WrongDirectoryException(
                     "The marker " + path.resolve(MARKER) + " cannot be understood: " + e.getMessage(),
                     "If this is the right directory, write " + example("an id") + " into it.",
                     e);
         }
         if (!marker.kind().equals(kind.text) || !marker.lease().equals(leaseName)) {
-            throw new MarkerException(
+            throw new WrongDirectoryException(
                     path + " holds the " + marker.kind() + " '" + marker.lease() + "', not the " + kind.text + " '"
                             + leaseName + "'",
                     "Give each lease, and its state, a directory of its own.",

@@ -189,12 +189,12 @@ public final class FileLeaseStore implements LeaseStore {
         }
         try {
             identity = directory.identity();
-            if (isAnother(identity) || (read.finding() != Finding.OWN && !isSame(expected))) {
+            if (isOtherDirectory(identity) || (read.finding() != Finding.OWN && !isSameDirectory(expected))) {
                 throw new LeaseStoreException(directory.path() + " isn't the directory that the lease was claimed in");
             }
             knownIdentity = identity;
             return prepared(expected, read, identity);
-        } catch (MarkerException | NoSuchFileException e) {
+        } catch (WrongDirectoryException | NoSuchFileException e) {
             throw failure("was not written", e);
         } catch (IOException e) {
             return prepared(expected, OwnTermRead.unreadable(e), identity);
@@ -239,14 +239,14 @@ public final class FileLeaseStore implements LeaseStore {
         if (EpochDirectory.highest(epochs) > epoch) {
             return WriteOutcome.SUPERSEDED;
         }
-        return epochs.contains(epoch) && isSame(expected) ? WriteOutcome.CONFIRMED : WriteOutcome.UNVERIFIED;
+        return epochs.contains(epoch) && isSameDirectory(expected) ? WriteOutcome.CONFIRMED : WriteOutcome.UNVERIFIED;
     }
 
-    private boolean isSame(LeaseSnapshot expected) throws IOException {
-        return Objects.equals(directory.markerId(), expected.leaseId()) && !isAnother(directory.identity());
+    private boolean isSameDirectory(LeaseSnapshot expected) throws IOException {
+        return Objects.equals(directory.markerId(), expected.leaseId()) && !isOtherDirectory(directory.identity());
     }
 
-    private boolean isAnother(long identity) {
+    private boolean isOtherDirectory(long identity) {
         return knownIdentity != 0 && identity != knownIdentity;
     }
 
@@ -259,8 +259,8 @@ public final class FileLeaseStore implements LeaseStore {
             return new LeaseSnapshot(id, epoch, text, record, record.ttl());
         } catch (UnreadableException e) {
             boolean isCopy = parse(contents, epoch) != null;
-            if (isCopy && isAnother(identity)) {
-                throw new MarkerException(
+            if (isCopy && isOtherDirectory(identity)) {
+                throw new WrongDirectoryException(
                         "The directory was replaced by a copy, and other instances may still use the original",
                         LinkTarget.REMEDY,
                         e);
@@ -281,13 +281,13 @@ public final class FileLeaseStore implements LeaseStore {
     /** Estimates the ttl of an unreadable epoch from the epochs before it. */
     private Duration longestTtlBelow(long epoch) throws IOException {
         Duration longest = Duration.ZERO;
-        int looks = 0;
+        int reads = 0;
         for (long older : directory.epochs().headSet(epoch, false).descendingSet()) {
             LeaseRecord record = readLeniently(older);
             if (record != null && record.ttl().compareTo(longest) > 0) {
                 longest = record.ttl();
             }
-            if (++looks == KEPT_EPOCHS) {
+            if (++reads == KEPT_EPOCHS) {
                 break;
             }
         }
@@ -332,7 +332,7 @@ public final class FileLeaseStore implements LeaseStore {
     }
 
     static String describe(IOException cause) {
-        return cause instanceof MarkerException ? String.valueOf(cause.getMessage()) : cause.toString();
+        return cause instanceof WrongDirectoryException ? String.valueOf(cause.getMessage()) : cause.toString();
     }
 
     /** Returns an epoch's contents in the form of {@link LeaseSnapshot#contents()}, or empty if its file is missing. */

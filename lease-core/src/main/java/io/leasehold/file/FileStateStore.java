@@ -47,7 +47,7 @@ public final class FileStateStore implements StateStore {
     private static final int LARGEST_STATE = 256 * 1024 * 1024;
 
     /** Extra bytes beyond the largest state, so that a successor with a longer id can still write and read it. */
-    private static final int FRAME = 64 * 1024;
+    private static final int RESERVED_BYTES = 64 * 1024;
 
     /** A read is repeated if a new leader deletes old segments between the listing and the read. */
     private static final int READ_ATTEMPTS = 16;
@@ -119,13 +119,13 @@ public final class FileStateStore implements StateStore {
                                 + directory.example("the id in the lease's marker") + " into "
                                 + directory.path().resolve(EpochDirectory.MARKER) + ".");
             }
-            directory.mixed().requireNoNewerState(id, highest, largestState + FRAME);
+            directory.mixed().requireNoNewerState(id, highest, largestState + RESERVED_BYTES);
             StateVersion newest =
                     highest == 0 ? StateVersion.NONE : newestUpTo(highest).version();
             newestSeen.accumulateAndGet(newest, BinaryOperator.maxBy(StateVersion::compareTo));
             return new StateHead(highest, id, newest);
         } catch (NoSuchFileException e) {
-            return headOfNothing(e);
+            return headOfMissingDirectory(e);
         } catch (IOException e) {
             throw failure("could not be read", e);
         }
@@ -205,7 +205,7 @@ public final class FileStateStore implements StateStore {
     }
 
     /** A missing directory means an empty state, unless this process has seen the directory's marker before. */
-    private StateHead headOfNothing(NoSuchFileException e) {
+    private StateHead headOfMissingDirectory(NoSuchFileException e) {
         if (knownId != null) {
             throw failure("could not be read", e);
         }
@@ -223,8 +223,8 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    private MarkerException mismatch(@Nullable String found, String expected) {
-        return new MarkerException(
+    private WrongDirectoryException mismatch(@Nullable String found, String expected) {
+        return new WrongDirectoryException(
                 "The state at " + directory.path() + " is not the one that was used before: the id in its marker is "
                         + (found == null ? "missing" : found) + ", and " + expected + " is expected",
                 "It may be emptied, not mounted, or another lease's. If it is the right place, confirm that by writing "
@@ -240,7 +240,7 @@ public final class FileStateStore implements StateStore {
      */
     private Newest newestUpTo(long epoch) throws IOException {
         for (int attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
-            Newest newest = lookUpTo(epoch);
+            Newest newest = tryReadNewestUpTo(epoch);
             if (newest != null) {
                 return newest;
             }
@@ -251,7 +251,7 @@ public final class FileStateStore implements StateStore {
                 + " was listed last");
     }
 
-    private @Nullable Newest lookUpTo(long epoch) throws IOException {
+    private @Nullable Newest tryReadNewestUpTo(long epoch) throws IOException {
         for (long lower : directory.epochs().headSet(epoch, true).descendingSet()) {
             Segment segment = read(lower);
             if (segment == null) {
@@ -269,12 +269,12 @@ public final class FileStateStore implements StateStore {
     }
 
     private @Nullable Segment read(long epoch) throws IOException {
-        byte[] contents = directory.read(epoch, largestState + FRAME);
+        byte[] contents = directory.read(epoch, largestState + RESERVED_BYTES);
         if (contents == null) {
             return null;
         }
         try {
-            Json.requireWhole(contents, largestState + FRAME);
+            Json.requireWhole(contents, largestState + RESERVED_BYTES);
             return Json.readSegment(contents, epoch);
         } catch (UnreadableException e) {
             throw new StateStoreException(
@@ -398,7 +398,7 @@ public final class FileStateStore implements StateStore {
             byte[] found;
             try {
                 requireSameDirectory();
-                found = directory.read(epoch, largestState + FRAME);
+                found = directory.read(epoch, largestState + RESERVED_BYTES);
             } catch (IOException e) {
                 throw failure("could not be read", e);
             }
@@ -447,7 +447,7 @@ public final class FileStateStore implements StateStore {
             NavigableSet<Long> epochs;
             String id;
             try {
-                directory.replaceForGood(epoch, contents);
+                directory.replaceDurably(epoch, contents);
                 epochs = directory.epochs();
                 id = markerId();
                 requireSameDirectory();

@@ -22,7 +22,7 @@ final class LinkTarget {
         this.files = files;
     }
 
-    /** Throws a {@link MarkerException} if the path leads elsewhere while the original still exists. */
+    /** Throws a {@link WrongDirectoryException} if the path leads elsewhere while the original still exists. */
     void requireUnchanged() throws IOException {
         Path before = original;
         if (path.equals(before)) {
@@ -30,7 +30,7 @@ final class LinkTarget {
         }
         Path current = files.realPath(path);
         if (before != null && !before.equals(current) && existsApartFrom(before, current)) {
-            throw new MarkerException(
+            throw new WrongDirectoryException(
                     path + " now leads to " + current + ", a copy of " + before
                             + ", which other instances may still use",
                     REMEDY,

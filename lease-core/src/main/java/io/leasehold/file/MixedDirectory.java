@@ -48,8 +48,8 @@ final class MixedDirectory {
                 PAGE);
     }
 
-    static MarkerException conflict(Path path, long oldEpoch) {
-        return new MarkerException(
+    static WrongDirectoryException conflict(Path path, long oldEpoch) {
+        return new WrongDirectoryException(
                 describe(path, oldEpoch) + ". Format 1 is still in use or was used last, so this instance doesn't lead",
                 "Stop all instances, and move either the files <epoch>.json or the files term-<epoch>.json out of the"
                         + " directories of the lease and its state. " + PAGE,

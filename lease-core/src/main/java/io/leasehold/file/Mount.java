@@ -39,14 +39,14 @@ record Mount(String root, Path point, String type, String options) {
     /** Returns the mount of a directory, or null if it is unknown, as on macOS. */
     static @Nullable Mount of(Path directory) {
         try {
-            return of(directory.toRealPath(), Files.readAllLines(MOUNTS, ofPaths()));
+            return of(directory.toRealPath(), Files.readAllLines(MOUNTS, fileNameCharset()));
         } catch (IOException | InvalidPathException e) {
             return null;
         }
     }
 
     /** Returns the charset that the JDK uses for file names. */
-    private static Charset ofPaths() {
+    private static Charset fileNameCharset() {
         return Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
     }
 

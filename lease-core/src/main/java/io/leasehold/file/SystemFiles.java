@@ -53,7 +53,7 @@ final class SystemFiles implements FileOperations {
      */
     @Override
     public byte @Nullable [] read(Path file, int limit) throws IOException {
-        if (isSomethingElse(file)) {
+        if (isNonRegularFile(file)) {
             throw new FileSystemException(file.toString(), null, "is not a regular file");
         }
         try (InputStream in = Files.newInputStream(file)) {
@@ -63,7 +63,7 @@ final class SystemFiles implements FileOperations {
         }
     }
 
-    private static boolean isSomethingElse(Path file) {
+    private static boolean isNonRegularFile(Path file) {
         try {
             return !Files.readAttributes(file, BasicFileAttributes.class).isRegularFile();
         } catch (IOException e) {

@@ -45,9 +45,9 @@ final class TermNames {
     /**
      * Detects the format of a listing, and returns the epochs in that format.
      *
-     * @throws MarkerException if format 2 has appeared beside the format 1 that this process uses
+     * @throws WrongDirectoryException if format 2 has appeared beside the format 1 that this process uses
      */
-    NavigableSet<Long> select(List<String> listing) throws MarkerException {
+    NavigableSet<Long> select(List<String> listing) throws WrongDirectoryException {
         NavigableSet<Long> old = epochs(FORMAT_1, listing);
         NavigableSet<Long> current = epochs(FORMAT_2, listing);
         boolean sealed = old.remove(MixedDirectory.SEAL);

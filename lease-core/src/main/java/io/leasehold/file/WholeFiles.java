@@ -23,7 +23,7 @@ final class WholeFiles {
 
     private final Path directory;
     private final FileOperations files;
-    private final Set<Path> perhapsUnderWay = ConcurrentHashMap.newKeySet();
+    private final Set<Path> pendingRenames = ConcurrentHashMap.newKeySet();
 
     WholeFiles(Path directory, FileOperations files) {
         this.directory = directory;
@@ -41,7 +41,7 @@ final class WholeFiles {
      * a later write. To prevent that, this method first deletes the sources of such renames.
      */
     void replace(long epoch, Path name, byte[] contents) throws IOException {
-        for (Iterator<Path> earlier = perhapsUnderWay.iterator(); earlier.hasNext(); earlier.remove()) {
+        for (Iterator<Path> earlier = pendingRenames.iterator(); earlier.hasNext(); earlier.remove()) {
             files.delete(earlier.next());
         }
         Path temporary = temporary(epoch);
@@ -50,7 +50,7 @@ final class WholeFiles {
             files.move(temporary, name);
         } catch (IOException | RuntimeException e) {
             if (!discard(temporary)) {
-                perhapsUnderWay.add(temporary);
+                pendingRenames.add(temporary);
             }
             throw e;
         }

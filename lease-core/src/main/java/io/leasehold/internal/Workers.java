@@ -26,7 +26,7 @@ public final class Workers {
     public static final ExecutorService SHARED = new ThreadPoolExecutor(
             0, Integer.MAX_VALUE, IDLE_S, TimeUnit.SECONDS, new SynchronousQueue<>(), daemons("lease-worker"));
 
-    private static final long REST_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long RETRY_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private Workers() {}
 
@@ -37,15 +37,15 @@ public final class Workers {
      * @param round one iteration, which must block while it has no work
      */
     public static void repeat(BooleanSupplier round) {
-        boolean goesOn = true;
+        boolean running = true;
         boolean logged = false;
-        while (goesOn) {
+        while (running) {
             try {
-                goesOn = round.getAsBoolean();
+                running = round.getAsBoolean();
                 logged = false;
             } catch (Throwable e) {
                 logged = logged || tryLog(e);
-                LockSupport.parkNanos(round, REST_NS);
+                LockSupport.parkNanos(round, RETRY_PAUSE_NS);
             }
         }
     }

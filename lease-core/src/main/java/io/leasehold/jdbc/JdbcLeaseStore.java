@@ -204,12 +204,12 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         }
     }
 
-    private boolean update(Session session, LeaseRow there, LeaseRow row, boolean handOver) throws SQLException {
-        String sql = "update " + table + " set " + row.assignments() + " where name = ?" + there.condition();
+    private boolean update(Session session, LeaseRow stored, LeaseRow row, boolean handOver) throws SQLException {
+        String sql = "update " + table + " set " + row.assignments() + " where name = ?" + stored.condition();
         return execute(session, sql, handOver, statement -> {
             int parameter = row.bind(statement, 1);
             statement.setString(parameter, name);
-            return there.bind(statement, parameter + 1);
+            return stored.bind(statement, parameter + 1);
         });
     }
 

@@ -310,7 +310,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     StateStoreException failure(String what, SQLException cause) {
         String prefix = "The state at " + location() + " " + what + ": ";
         String advice = remedies.of(cause);
-        if (advice == null && !SqlFailure.showsNoValue(cause)) {
+        if (advice == null && !SqlFailure.isOperational(cause)) {
             return new StateStoreException(prefix + SqlFailure.code(cause));
         }
         return new StateStoreException(prefix + (advice == null ? cause : advice), cause);

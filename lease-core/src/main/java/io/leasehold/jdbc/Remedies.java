@@ -35,9 +35,9 @@ final class Remedies {
     void requireSuitable(SQLException failure, String what) {
         SqlFailure kind = SqlFailure.of(failure);
         String advice = of(failure);
-        boolean needsAPerson =
+        boolean isMisconfiguration =
                 kind == SqlFailure.NO_TABLE || kind == SqlFailure.OTHER_COLUMNS || kind == SqlFailure.DENIED;
-        if (needsAPerson && advice != null) {
+        if (isMisconfiguration && advice != null) {
             throw new UnsuitableStoreException(
                     "The table cannot be used for " + what + ": " + failure.getMessage() + ".", advice, failure);
         }

@@ -62,7 +62,7 @@ final class SessionExecutor {
     private final Semaphore reconnects = new Semaphore(RECONNECTS_PER_PERIOD);
     private volatile @Nullable Dialect dialect;
     /** The failure of the last attempt to connect, or null if that attempt succeeded. */
-    private volatile @Nullable Throwable refusal;
+    private volatile @Nullable Throwable connectFailure;
 
     private int openLeases;
     private boolean suspended;
@@ -191,7 +191,7 @@ final class SessionExecutor {
             String message = queue.contains(task)
                     ? "The pool gave no connection within " + limit
                             + ": the database may be down, or all connections may be in use."
-                            + " If the application needs them all, enlarge the pool" + describeRefusal()
+                            + " If the application needs them all, enlarge the pool" + describeConnectFailure()
                     : "The database didn't answer within " + limit;
             throw new SQLTimeoutException(message, CONNECTION_FAILURE, e);
         } catch (InterruptedException e) {
@@ -215,8 +215,8 @@ final class SessionExecutor {
      * Describes the last failure to connect. A pool retries for longer than a call waits, so only later calls can
      * report the driver's exception, which the pool wraps.
      */
-    private String describeRefusal() {
-        Throwable last = refusal;
+    private String describeConnectFailure() {
+        Throwable last = connectFailure;
         return last == null
                 ? ""
                 : ". Its last attempt failed with " + Objects.requireNonNullElse(last.getCause(), last);
@@ -345,11 +345,11 @@ final class SessionExecutor {
             try {
                 session = connect(predecessor == null ? null : notifications.channelToResume());
             } catch (Throwable e) {
-                refusal = e;
+                connectFailure = e;
                 connectFailed(this, e);
                 return;
             }
-            refusal = null;
+            connectFailure = null;
             state = State.BUSY;
             Workers.repeat(() -> runNext(session));
         }

@@ -50,7 +50,7 @@ final class TableIdentity {
         try {
             own = query == null ? Optional.empty() : read(query, session.connection());
         } catch (SQLException e) {
-            if (SqlFailure.showsNoValue(e)) {
+            if (SqlFailure.isOperational(e)) {
                 throw e;
             }
             LOG.debug("The state table can't be identified", e);

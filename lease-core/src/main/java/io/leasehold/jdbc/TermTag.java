@@ -55,7 +55,7 @@ final class TermTag {
                 LOG.info("Lease {}: aborted the open transactions of epoch {}: {}", lease, epoch, aborted);
             }
         } catch (SQLException e) {
-            if (SqlFailure.showsNoValue(e)) {
+            if (SqlFailure.isOperational(e)) {
                 throw e;
             }
             LOG.warn(

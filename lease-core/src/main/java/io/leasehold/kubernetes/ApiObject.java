@@ -73,13 +73,13 @@ final class ApiObject<T extends HasMetadata> {
     /** Returns the object, or null if it doesn't exist. */
     @Nullable
     T get() throws LeaseStoreException {
-        return ask("get", Set.of(), client -> objects(client).withName(name).get());
+        return execute("get", Set.of(), client -> objects(client).withName(name).get());
     }
 
     /** All objects of this kind in the namespace; null if the account may not list them. */
     @Nullable
     List<T> listNamespace() throws LeaseStoreException {
-        return ask(
+        return execute(
                 "list the neighbors of",
                 Set.of(HttpURLConnection.HTTP_FORBIDDEN),
                 client -> objects(client).list().getItems());
@@ -88,7 +88,7 @@ final class ApiObject<T extends HasMetadata> {
     /** Returns the created object, or null if the object already exists. */
     @Nullable
     T create(T object) throws LeaseStoreException {
-        return ask(
+        return execute(
                 "create",
                 CREATE_CONFLICTS,
                 client -> objects(client).resource(object).create());
@@ -100,7 +100,7 @@ final class ApiObject<T extends HasMetadata> {
      */
     @Nullable
     T replace(T object) throws LeaseStoreException {
-        return ask(
+        return execute(
                 "update",
                 UPDATE_CONFLICTS,
                 client -> objects(client).resource(object).update());
@@ -139,12 +139,12 @@ final class ApiObject<T extends HasMetadata> {
     /** Finds the problems that an access review misses: a missing namespace, quotas and admission policies. */
     private void dryRun(@Nullable T found, T blank) throws LeaseStoreException {
         if (found == null) {
-            ask(
+            execute(
                     "create",
                     CREATE_CONFLICTS,
                     client -> objects(client).resource(blank).dryRun().create());
         } else {
-            ask(
+            execute(
                     "update",
                     UPDATE_CONFLICTS,
                     client -> objects(client).resource(found).dryRun().update());
@@ -204,14 +204,14 @@ final class ApiObject<T extends HasMetadata> {
                 .endResourceAttributes()
                 .endSpec()
                 .build();
-        SelfSubjectAccessReview answered = ask(
+        SelfSubjectAccessReview answered = execute(
                 "review access to",
                 Set.of(),
                 client -> client.authorization().v1().selfSubjectAccessReview().create(question));
         return answered == null ? null : answered.getStatus();
     }
 
-    private <A> @Nullable A ask(String verb, Set<Integer> refusals, Function<KubernetesClient, @Nullable A> request)
+    private <A> @Nullable A execute(String verb, Set<Integer> refusals, Function<KubernetesClient, @Nullable A> request)
             throws LeaseStoreException {
         try {
             return BoundedCall.run(() -> api.call(request), api.limit(), call -> call.cancel(true));

@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     /** The last known Lease, which has the resource version for the next write. The Lease is null if it was missing. */
-    private record Look(LeaseSnapshot snapshot, @Nullable Lease lease) {}
+    private record Cached(LeaseSnapshot snapshot, @Nullable Lease lease) {}
 
     private final KubernetesStores api;
     private final String name;
     private final String location;
     private final ApiObject<Lease> object;
-    private volatile @Nullable Look last;
+    private volatile @Nullable Cached last;
 
     KubernetesLeaseStore(KubernetesStores api, String name) {
         this.api = api;
@@ -65,7 +65,7 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
 
     @Override
     public LeaseSnapshot read() throws LeaseStoreException {
-        return look().snapshot();
+        return load().snapshot();
     }
 
     /**
@@ -101,7 +101,7 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     }
 
     private LeaseSnapshot snapshot(@Nullable Lease lease) {
-        return lease == null ? LeaseSnapshot.empty(location) : lookAt(lease).snapshot();
+        return lease == null ? LeaseSnapshot.empty(location) : parse(lease).snapshot();
     }
 
     /** Returns empty unless the Role allows listing all Leases in the namespace. */
@@ -120,9 +120,9 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
                     + ": leaseTransitions ends at " + LeaseObjects.HIGHEST_EPOCH
                     + ". Begin a new lease, with another name and another state.");
         }
-        Look basis = last;
+        Cached basis = last;
         if (basis == null || !basis.snapshot().unchangedFrom(expected)) {
-            basis = look();
+            basis = load();
             if (!basis.snapshot().unchangedFrom(expected)) {
                 return null;
             }
@@ -131,15 +131,15 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
         if (written == null) {
             return null;
         }
-        Look look = lookAt(written);
-        if (!next.equals(look.snapshot().record())) {
+        Cached cached = parse(written);
+        if (!next.equals(cached.snapshot().record())) {
             throw new LeaseStoreException(
                     "The API server stored something else at " + location + " than what was written."
                             + " An admission webhook may change Leases, or take away the annotation "
                             + LeaseObjects.ANNOTATION);
         }
-        last = look;
-        return look.snapshot();
+        last = cached;
+        return cached.snapshot();
     }
 
     private @Nullable Lease send(@Nullable Lease before, LeaseRecord next) throws LeaseStoreException {
@@ -158,17 +158,17 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
                 .build();
     }
 
-    private Look look() throws LeaseStoreException {
+    private Cached load() throws LeaseStoreException {
         Lease found = object.get();
-        Look look = found == null ? new Look(LeaseSnapshot.empty(location), null) : lookAt(found);
-        last = look;
-        return look;
+        Cached cached = found == null ? new Cached(LeaseSnapshot.empty(location), null) : parse(found);
+        last = cached;
+        return cached;
     }
 
-    private Look lookAt(Lease lease) {
+    private Cached parse(Lease lease) {
         LeaseObjects.Reading reading = LeaseObjects.read(lease);
         String contents = LeaseObjects.contents(lease, api.serialization());
-        return new Look(new LeaseSnapshot(location, reading.epoch(), contents, reading.record(), reading.ttl()), lease);
+        return new Cached(new LeaseSnapshot(location, reading.epoch(), contents, reading.record(), reading.ttl()), lease);
     }
 
     /**

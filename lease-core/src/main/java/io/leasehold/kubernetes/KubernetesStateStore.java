@@ -27,19 +27,19 @@ public final class KubernetesStateStore extends ConditionalStateStore {
     private static final String KEY = "state.json";
     private static final long LARGEST_BYTES = 1024L * 1024;
     /** The bytes that are reserved for the next term, whose epoch and holder id may be longer. */
-    private static final long FRAME = 1024;
+    private static final long RESERVED_BYTES = 1024;
 
     /**
      * The last known state, and its ConfigMap with the resource version for the next write. Each is null if missing.
      */
-    private record Look(
+    private record Cached(
             @Nullable StateRecord state, @Nullable ConfigMap map) {}
 
     private final KubernetesStores api;
     private final String name;
     private final String location;
     private final ApiObject<ConfigMap> object;
-    private volatile @Nullable Look last;
+    private volatile @Nullable Cached last;
 
     KubernetesStateStore(KubernetesStores api, String lease) {
         this.api = api;
@@ -63,7 +63,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
     /** Leaves room for the record's other fields. */
     @Override
     protected long sizeLimit() {
-        return LARGEST_BYTES - 2 * FRAME;
+        return LARGEST_BYTES - 2 * RESERVED_BYTES;
     }
 
     @Override
@@ -96,15 +96,15 @@ public final class KubernetesStateStore extends ConditionalStateStore {
 
     @Override
     protected @Nullable StateRecord read() {
-        return look().state();
+        return load().state();
     }
 
     @Override
     protected boolean write(@Nullable StateRecord expected, StateRecord next) {
-        Look basis = last;
-        if (basis == null || !shows(basis, expected)) {
-            basis = look();
-            if (!shows(basis, expected)) {
+        Cached basis = last;
+        if (basis == null || !hasState(basis, expected)) {
+            basis = load();
+            if (!hasState(basis, expected)) {
                 return false;
             }
         }
@@ -113,12 +113,12 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         if (written == null) {
             return false;
         }
-        last = new Look(next, written);
+        last = new Cached(next, written);
         return true;
     }
 
-    private static boolean shows(Look look, @Nullable StateRecord expected) {
-        return Objects.equals(look.state(), expected);
+    private static boolean hasState(Cached cached, @Nullable StateRecord expected) {
+        return Objects.equals(cached.state(), expected);
     }
 
     private @Nullable ConfigMap send(@Nullable ConfigMap before, String text, boolean opens) {
@@ -134,7 +134,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
 
     /** Only the write that opens a term may grow into the reserved bytes. Later writes may keep that size. */
     private void requireSmallEnough(ConfigMap next, @Nullable ConfigMap before, boolean opens) {
-        long usual = LARGEST_BYTES - FRAME;
+        long usual = LARGEST_BYTES - RESERVED_BYTES;
         long bytes = size(next);
         if (bytes > usual && bytes > (opens || before == null ? LARGEST_BYTES : size(before))) {
             throw new StateStoreException("With the state, the ConfigMap at " + location + " would have " + bytes
@@ -154,16 +154,16 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         return bytes;
     }
 
-    private Look look() {
+    private Cached load() {
         ConfigMap found;
         try {
             found = object.get();
         } catch (LeaseStoreException e) {
             throw failure(e);
         }
-        Look look = new Look(found == null ? null : parse(found), found);
-        last = look;
-        return look;
+        Cached cached = new Cached(found == null ? null : parse(found), found);
+        last = cached;
+        return cached;
     }
 
     private @Nullable StateRecord parse(ConfigMap map) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists the Leases of a namespace, and remembers whether that is allowed and how many there are. Thread-safe. */
 final class LeaseListing {
-    private static final int FEWEST_WANTED = 3;
+    private static final int MIN_REQUESTS = 3;
 
     /** A request costs about as much as this many objects in a list. */
     private static final int OBJECTS_PER_REQUEST = 10;
@@ -19,7 +19,7 @@ final class LeaseListing {
 
     /** Whether one list request is likely to cost less than the given number of single requests. */
     boolean isCheaperThan(int requests) {
-        return requests >= FEWEST_WANTED && lastSize <= requests * OBJECTS_PER_REQUEST;
+        return requests >= MIN_REQUESTS && lastSize <= requests * OBJECTS_PER_REQUEST;
     }
 
     /** The Leases by name; null if the Role doesn't allow the list. */

@@ -54,7 +54,7 @@ final class PodProcess implements CrashDetector {
     private String log = "";
     private boolean warned;
     /** Whether the missing permission to get pods has been logged. */
-    private volatile boolean refused;
+    private volatile boolean warnedForbidden;
 
     /**
      * Creates a detector for the pods in the stores' namespace.
@@ -104,15 +104,15 @@ final class PodProcess implements CrashDetector {
             }
             log = mount.group();
             name = "pod:" + pod + "/" + mount.group(1) + "/" + id;
-            Workers.SHARED.execute(() -> requireToBeSeen(pod, mount.group(1)));
+            Workers.SHARED.execute(() -> warnUnlessVisible(pod, mount.group(1)));
         }
         return name;
     }
 
     /** Warns if standbys can't find this pod, so that the problem shows before the first crash. */
-    private void requireToBeSeen(String pod, String uid) {
+    private void warnUnlessVisible(String pod, String uid) {
         try {
-            if (find(pod, uid) == null && !refused) {
+            if (find(pod, uid) == null && !warnedForbidden) {
                 LOG.warn(
                         "If this process crashes, standbys wait for the ttl: there is no pod \"{}\" with this pod's uid in"
                                 + " namespace \"{}\", or it uses hostPID or shareProcessNamespace",
@@ -134,18 +134,18 @@ final class PodProcess implements CrashDetector {
         return pod != null
                 && pod.getStatus() != null
                 && pod.getStatus().getContainerStatuses().stream()
-                        .flatMap(PodProcess::ends)
-                        .anyMatch(end -> isOf(end, LINE + of.group(3)));
+                        .flatMap(PodProcess::terminations)
+                        .anyMatch(end -> provesEnd(end, LINE + of.group(3)));
     }
 
-    private static Stream<ContainerStateTerminated> ends(ContainerStatus container) {
+    private static Stream<ContainerStateTerminated> terminations(ContainerStatus container) {
         return Stream.of(container.getState(), container.getLastState())
                 .filter(Objects::nonNull)
                 .map(ContainerState::getTerminated)
                 .filter(Objects::nonNull);
     }
 
-    private static boolean isOf(ContainerStateTerminated end, String line) {
+    private static boolean provesEnd(ContainerStateTerminated end, String line) {
         return end.getMessage() != null
                 && end.getMessage().lines().anyMatch(line::equals)
                 && !UNKNOWN.contains(String.valueOf(end.getReason()))
@@ -163,21 +163,21 @@ final class PodProcess implements CrashDetector {
         } catch (LeaseStoreException e) {
             if (e.getCause() instanceof KubernetesClientException failure
                     && failure.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {
-                refuse(e);
+                warnForbidden(e);
                 return null;
             }
             throw e;
         }
-        boolean isAlone = found != null
+        boolean isIsolated = found != null
                 && uid.equals(found.getMetadata().getUid())
                 && !Boolean.TRUE.equals(found.getSpec().getHostPID())
                 && !Boolean.TRUE.equals(found.getSpec().getShareProcessNamespace());
-        return isAlone ? found : null;
+        return isIsolated ? found : null;
     }
 
-    private synchronized void refuse(LeaseStoreException cause) {
-        if (!refused) {
-            refused = true;
+    private synchronized void warnForbidden(LeaseStoreException cause) {
+        if (!warnedForbidden) {
+            warnedForbidden = true;
             LOG.warn(
                     "Can't detect crashes in Kubernetes. Until it has the permission, this instance waits for the ttl after"
                             + " a crash. {}",

@@ -54,7 +54,7 @@ final class FenceSeal {
     private final Bson obsolete;
 
     /** The reason why an abort has failed, or null if none has. */
-    private @Nullable String noAbort;
+    private @Nullable String abortFailure;
 
     /**
      * @param ofState selects the documents of the state
@@ -115,7 +115,7 @@ final class FenceSeal {
 
     /** Aborts the tagged transactions. This only speeds up the takeover, so a failure is logged and ignored. */
     private void abort(List<BsonDocument> batch) {
-        if (noAbort != null) {
+        if (abortFailure != null) {
             return;
         }
         try {
@@ -127,11 +127,11 @@ final class FenceSeal {
                 LOG.warn("Aborted {} open transaction(s) of a former leader", aborted);
             }
         } catch (MongoCalls.Failure e) {
-            noAbort = e.getMessage();
+            abortFailure = e.getMessage();
             LOG.warn(
                     "Can't abort the transactions of a former leader. If one is open, it keeps its locks until"
                             + " transactionLifetimeLimitSeconds have passed. {}",
-                    noAbort);
+                    abortFailure);
         }
     }
 
@@ -145,7 +145,7 @@ final class FenceSeal {
         } catch (MongoCalls.Timeout e) {
             throw new MongoCalls.Failure("An open transaction of a former leader probably locks one, until"
                     + " transactionLifetimeLimitSeconds have passed. "
-                    + Objects.requireNonNullElse(noAbort, "A leader can abort it only if both log in as the same user.")
+                    + Objects.requireNonNullElse(abortFailure, "A leader can abort it only if both log in as the same user.")
                     + " " + e.getMessage());
         }
     }

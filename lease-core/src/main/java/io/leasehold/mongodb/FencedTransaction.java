@@ -44,7 +44,7 @@ final class FencedTransaction implements StateSession.Enlistment {
     private boolean mayBeLocked;
 
     /** Whether an attempt to find the outcome has failed. */
-    private boolean asked;
+    private boolean outcomeQueried;
 
     /** Null until the outcome of the checkpoint is known. */
     private @Nullable Boolean outcome;
@@ -91,7 +91,7 @@ final class FencedTransaction implements StateSession.Enlistment {
             }
         } catch (StateStoreException e) {
             if (checkpoint == null) {
-                examine(own, e);
+                replaceIfUnusable(own, e);
             }
             throw e;
         }
@@ -147,7 +147,7 @@ final class FencedTransaction implements StateSession.Enlistment {
     }
 
     /** Throws a {@link io.leasehold.state.StateFenceException} if a successor has caused the failure. */
-    private void examine(String own, StateStoreException failure) {
+    private void replaceIfUnusable(String own, StateStoreException failure) {
         try {
             if (!fences.isUsable(own)) {
                 pool.replace();
@@ -173,11 +173,11 @@ final class FencedTransaction implements StateSession.Enlistment {
 
     /** The state's document stays locked after a failure, until the outcome is found or the enlistment is closed. */
     private boolean hasCommitted(Checkpoint written) {
-        if (asked) {
+        if (outcomeQueried) {
             // If neither the commit nor the abort has arrived, the transaction is still open and blocks the answer.
             fences.abort(written.transaction());
         }
-        asked = true;
+        outcomeQueried = true;
         try {
             return fences.hasCommitted(written.fence(), written.replaced());
         } catch (StateStoreException e) {

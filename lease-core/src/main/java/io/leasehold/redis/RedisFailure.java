@@ -63,7 +63,7 @@ final class RedisFailure extends Exception {
 
     /** Throws a configuration error if a retry can't fix this failure. */
     void requireSuitable(String what) {
-        if (refusal != null && refusal.needsAPerson()) {
+        if (refusal != null && refusal.isMisconfiguration()) {
             throw new UnsuitableStoreException(what + " cannot be used: " + found + ".", refusal.advice(), this);
         }
     }

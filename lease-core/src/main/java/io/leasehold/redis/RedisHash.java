@@ -27,8 +27,8 @@ final class RedisHash {
     }
 
     /** Sends one command for this hash's key, and waits for the reply. */
-    <T> T ask(BiFunction<RedisAsyncCommands<byte[], byte[]>, byte[], RedisFuture<T>> command) throws RedisFailure {
-        return stores.link().ask(connection -> command.apply(connection.async(), key));
+    <T> T execute(BiFunction<RedisAsyncCommands<byte[], byte[]>, byte[], RedisFuture<T>> command) throws RedisFailure {
+        return stores.link().execute(connection -> command.apply(connection.async(), key));
     }
 
     /** Runs a script, and returns whether it replied 1. Sends the script's text only if the server hasn't cached it. */
@@ -36,13 +36,13 @@ final class RedisHash {
         byte[][] keys = {key};
         Long answer;
         try {
-            answer = this.<Long>ask(
+            answer = this.<Long>execute(
                     (commands, unused) -> commands.evalsha(script.digest(), ScriptOutputType.INTEGER, keys, values));
         } catch (RedisFailure e) {
             if (!(e.getCause() instanceof RedisNoScriptException)) {
                 throw e;
             }
-            answer = this.<Long>ask(
+            answer = this.<Long>execute(
                     (commands, unused) -> commands.eval(script.text(), ScriptOutputType.INTEGER, keys, values));
         }
         return answer == 1;
@@ -55,7 +55,7 @@ final class RedisHash {
      */
     void check(String what, String... commands) throws RedisFailure {
         try {
-            List<KeyValue<byte[], byte[]>> unused = ask((asked, own) -> asked.hmget(own, new byte[0]));
+            List<KeyValue<byte[], byte[]>> unused = execute((redis, own) -> redis.hmget(own, new byte[0]));
             byte[][] names = Stream.of(commands).map(RedisKeys::bytes).toArray(byte[][]::new);
             if (!run(RedisScript.MAY_RUN, names)) {
                 throw new RedisFailure("NOPERM for one of " + List.of(commands), RedisRefusal.NOPERM, null);

@@ -65,11 +65,11 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
     public LeaseSnapshot read() throws LeaseStoreException {
         List<KeyValue<byte[], byte[]>> found;
         try {
-            found = hash.ask((commands, own) -> commands.hmget(own, EPOCH, RECORD, TERMS));
+            found = hash.execute((commands, own) -> commands.hmget(own, EPOCH, RECORD, TERMS));
         } catch (RedisFailure e) {
             throw unreadable(e);
         }
-        notices.keep();
+        notices.reconnectIfNeeded();
         return snapshot(found);
     }
 
@@ -104,14 +104,14 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
             throws LeaseStoreException {
         List<RedisFuture<List<KeyValue<byte[], byte[]>>>> answers = new ArrayList<>();
         try {
-            List<KeyValue<byte[], byte[]>> unused = hash.ask((commands, own) -> {
+            List<KeyValue<byte[], byte[]>> unused = hash.execute((commands, own) -> {
                 leases.forEach(lease -> answers.add(commands.hmget(RedisKeys.bytes(lease.key), EPOCH, RECORD, TERMS)));
                 return answers.get(answers.size() - 1);
             });
         } catch (RedisFailure e) {
             throw leases.get(leases.size() - 1).unreadable(e);
         }
-        notices.keep();
+        notices.reconnectIfNeeded();
         return answers;
     }
 

@@ -44,7 +44,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
     }
 
     /** Sends one command and waits for its answer. */
-    <T> T ask(Function<C, RedisFuture<T>> command) throws RedisFailure {
+    <T> T execute(Function<C, RedisFuture<T>> command) throws RedisFailure {
         var use = clients.use();
         try (use) {
             return send(command);
@@ -58,7 +58,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
             sent = command.apply(await(connection));
             return await(sent);
         } catch (ExecutionException | TimeoutException | CancellationException e) {
-            if (!mayGoOn(e)) {
+            if (!leavesConnectionUsable(e)) {
                 drop(connection);
             }
             throw sent == null ? RedisFailure.describeConnecting(e, timeout) : RedisFailure.describe(e, timeout);
@@ -74,7 +74,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
     /** Returns the connection, which may still be opening. Replaces a lost connection. Doesn't block. */
     synchronized ConnectionFuture<C> connect() throws RedisFailure {
         try {
-            if (current != null && isOver(current)) {
+            if (current != null && isLost(current)) {
                 drop(current);
             }
             if (current == null) {
@@ -101,7 +101,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
         return future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private static boolean isOver(ConnectionFuture<? extends StatefulConnection<?, ?>> connection) {
+    private static boolean isLost(ConnectionFuture<? extends StatefulConnection<?, ?>> connection) {
         if (!connection.isDone()) {
             return false;
         }
@@ -135,10 +135,10 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
         });
     }
 
-    private static boolean mayGoOn(Exception failure) {
+    private static boolean leavesConnectionUsable(Exception failure) {
         return failure.getCause() instanceof RedisCommandExecutionException refused
                 && !RedisRefusal.in(String.valueOf(refused.getMessage()))
-                        .map(RedisRefusal::connectAnew)
+                        .map(RedisRefusal::needsReconnect)
                         .orElse(false);
     }
 }

@@ -59,7 +59,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
     Closeable watch(String channel, Runnable onChange) throws RedisFailure {
         Watch watch = new Watch(channel, onChange);
         try {
-            link.ask(connection -> begin(watch, connection));
+            link.execute(connection -> begin(watch, connection));
             return watch;
         } catch (RedisFailure e) {
             watch.close();
@@ -68,7 +68,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
     }
 
     /** Reconnects if the connection was lost and a lease is being watched. Doesn't block. */
-    void keep() {
+    void reconnectIfNeeded() {
         if (watches.isEmpty()) {
             return;
         }
@@ -79,7 +79,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
         }
     }
 
-    /** Closes the connection until the next call of {@link #keep()}. */
+    /** Closes the connection until the next call of {@link #reconnectIfNeeded()}. */
     void drop() {
         link.drop();
     }

@@ -28,12 +28,12 @@ enum RedisRefusal {
             false);
 
     private final String advice;
-    private final boolean connectAnew;
+    private final boolean needsReconnect;
     private final Pattern pattern;
 
-    RedisRefusal(String advice, boolean connectAnew) {
+    RedisRefusal(String advice, boolean needsReconnect) {
         this.advice = advice;
-        this.connectAnew = connectAnew;
+        this.needsReconnect = needsReconnect;
         this.pattern = Pattern.compile("\\b" + name() + "\\b");
     }
 
@@ -52,12 +52,12 @@ enum RedisRefusal {
     }
 
     /** Whether the error lasts until the configuration of the server or the application changes. */
-    boolean needsAPerson() {
+    boolean isMisconfiguration() {
         return this == NOAUTH || this == WRONGPASS || this == NOPERM || this == MOVED || this == WRONGTYPE;
     }
 
     /** Whether a new connection may help, because it may reach another server or use other credentials. */
-    boolean connectAnew() {
-        return connectAnew;
+    boolean needsReconnect() {
+        return needsReconnect;
     }
 }

@@ -70,7 +70,7 @@ final class RedisServerCheck {
     }
 
     private Map<String, String> info() throws RedisFailure {
-        return askOptional(connection -> connection.async().info(), "")
+        return executeOptional(connection -> connection.async().info(), "")
                 .lines()
                 .map(line -> line.split(":", 2))
                 .filter(pair -> pair.length == 2)
@@ -78,17 +78,17 @@ final class RedisServerCheck {
     }
 
     private Map<String, String> config(String pattern) throws RedisFailure {
-        return askOptional(connection -> connection.async().configGet(pattern), Map.of());
+        return executeOptional(connection -> connection.async().configGet(pattern), Map.of());
     }
 
     /**
      * Returns the fallback if the command is disabled: a server then replies with an error, and a proxy may close the
      * connection. A timeout or an interrupt is still thrown.
      */
-    private <T> T askOptional(Function<StatefulRedisConnection<byte[], byte[]>, RedisFuture<T>> command, T refused)
+    private <T> T executeOptional(Function<StatefulRedisConnection<byte[], byte[]>, RedisFuture<T>> command, T refused)
             throws RedisFailure {
         try {
-            return link.ask(command);
+            return link.execute(command);
         } catch (RedisFailure e) {
             Throwable cause = e.getCause();
             if (cause instanceof TimeoutException

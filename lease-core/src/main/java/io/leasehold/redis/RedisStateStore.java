@@ -71,7 +71,7 @@ public final class RedisStateStore extends ConditionalStateStore {
     protected @Nullable StateRecord read() {
         Map<byte[], byte[]> found;
         try {
-            found = hash.ask(RedisHashAsyncCommands::hgetall);
+            found = hash.execute(RedisHashAsyncCommands::hgetall);
         } catch (RedisFailure e) {
             throw unreadable(e);
         }

@@ -59,7 +59,7 @@ public final class RedisStores implements AutoCloseable {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(RedisStores.class);
-    private static final Duration CLOSING = Duration.ofSeconds(2);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final int THREADS = 2;
 
     private final ClientResources resources;
@@ -72,7 +72,7 @@ public final class RedisStores implements AutoCloseable {
 
     private RedisStores(
             RedisURI uri, RedisStores.Options options, ClientOptions clientOptions, ClientResources resources) {
-        this.uri = impatient(uri, options.timeout());
+        this.uri = withTimeout(uri, options.timeout());
         this.keyPrefix = options.keyPrefix();
         this.resources = resources;
         RedisActivations activations = new RedisActivations();
@@ -212,7 +212,7 @@ public final class RedisStores implements AutoCloseable {
     /** Closes all connections and stops all threads. Waits at most a few seconds. */
     @Override
     public void close() {
-        long limitMs = CLOSING.toMillis();
+        long limitMs = CLOSE_TIMEOUT.toMillis();
         try {
             clients.close();
         } finally {
@@ -221,7 +221,7 @@ public final class RedisStores implements AutoCloseable {
     }
 
     private void shutDown(RedisClient client) {
-        long limitMs = CLOSING.toMillis();
+        long limitMs = CLOSE_TIMEOUT.toMillis();
         try {
             client.shutdownAsync(0, limitMs, TimeUnit.MILLISECONDS).get(limitMs, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
@@ -234,7 +234,7 @@ public final class RedisStores implements AutoCloseable {
     }
 
     /** Copies the sentinels explicitly, because {@code RedisURI.builder(uri)} omits them. */
-    private static RedisURI impatient(RedisURI uri, Duration timeout) {
+    private static RedisURI withTimeout(RedisURI uri, Duration timeout) {
         RedisURI.Builder copy = RedisURI.builder(uri).withTimeout(timeout);
         for (RedisURI sentinel : uri.getSentinels()) {
             copy.withSentinel(RedisURI.builder(sentinel).withTimeout(timeout).build());

@@ -35,7 +35,7 @@ final class ConditionProbe {
     private final String missing = spare.replace("/", "/missing-");
 
     private final Lock running = new ReentrantLock();
-    private volatile boolean bare;
+    private volatile boolean needsUnquotedEtags;
     private volatile boolean passed;
     private volatile @Nullable String defect;
 
@@ -57,7 +57,7 @@ final class ConditionProbe {
 
     /** Formats an ETag for If-Match, because some Ceph servers refuse their own quotes. The probe must have passed. */
     String ifMatch(String etag) {
-        return bare ? unquoted(etag) : etag;
+        return needsUnquotedEtags ? unquoted(etag) : etag;
     }
 
     /** Checks the permission with a write whose condition is never true. The probe must have passed. */
@@ -94,7 +94,7 @@ final class ConditionProbe {
         }
         // The refusals below prove something only in the form of If-Match that the server accepts.
         String etag = replaceSpare();
-        bare = !etag.contains("\"");
+        needsUnquotedEtags = !etag.contains("\"");
         if (accepts(spare, ifMatch(WRONG_ETAG))) {
             return "it replaced an object although If-Match named another ETag";
         }

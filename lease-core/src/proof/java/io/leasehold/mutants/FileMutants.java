@@ -57,14 +57,14 @@ final class FileMutants {
                         Mutant.edit(
                                 "file/FileStateStore.java",
                                 "session.seed();",
-                                "byte[] seeded = session.segment(entries); directory.replaceForGood(epoch, seeded); session.written.add(Session.checksum(seeded));")),
+                                "byte[] seeded = session.segment(entries); directory.replaceDurably(epoch, seeded); session.written.add(Session.checksum(seeded));")),
                 Mutant.simulated(
                         "A_COMMIT_LISTS_BEFORE_ITS_WRITE",
                         Rule.COMMITS_ARE_KEPT,
                         Mutant.edit(
                                 "file/FileStateStore.java",
-                                "directory.replaceForGood(epoch, contents); epochs = directory.epochs();",
-                                "epochs = directory.epochs(); directory.replaceForGood(epoch, contents);")),
+                                "directory.replaceDurably(epoch, contents); epochs = directory.epochs();",
+                                "epochs = directory.epochs(); directory.replaceDurably(epoch, contents);")),
                 Mutant.simulated(
                         "OLD_SEGMENTS_ARE_DELETED_BEFORE_THE_OPEN_HAS_LISTED",
                         Rule.COMMITS_ARE_KEPT,

@@ -17,16 +17,16 @@ public final class CrashDetectors {
     private static final int MAX_PROCESS_LENGTH = 600;
 
     private final List<CrashDetector> detectors;
-    private final @Nullable LeaderMarker marker;
+    private final @Nullable LeaderMarker leaderMarker;
     private volatile boolean enabled = true;
 
     public CrashDetectors(List<CrashDetector> detectors) {
         this(detectors, null);
     }
 
-    private CrashDetectors(List<CrashDetector> detectors, @Nullable LeaderMarker marker) {
+    private CrashDetectors(List<CrashDetector> detectors, @Nullable LeaderMarker leaderMarker) {
         this.detectors = new CopyOnWriteArrayList<>(detectors);
-        this.marker = marker;
+        this.leaderMarker = leaderMarker;
     }
 
     /** Detects crashes on the same Linux host. */
@@ -53,8 +53,8 @@ public final class CrashDetectors {
     }
 
     @Nullable
-    LeaderMarker marker() {
-        return marker;
+    LeaderMarker leaderMarker() {
+        return leaderMarker;
     }
 
     boolean isEmpty() {

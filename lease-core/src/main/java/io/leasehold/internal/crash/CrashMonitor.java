@@ -31,7 +31,7 @@ public final class CrashMonitor {
     private final Executor workers;
     private final Runnable onCrash;
     private final String ownProcess;
-    private final @Nullable LeaderMarker marker;
+    private final @Nullable LeaderMarker leaderMarker;
     private final AtomicBoolean checking = new AtomicBoolean();
     private volatile @Nullable Target target;
     private volatile boolean polled;
@@ -39,7 +39,7 @@ public final class CrashMonitor {
     private volatile String endedProcess = "";
 
     /** A record whose leader marker proves that its writer has ended. The proof doesn't apply to later renewals. */
-    private volatile @Nullable LeaseRecord lastOfEnded;
+    private volatile @Nullable LeaseRecord recordOfEndedLeader;
 
     /** @param onCrash called when the leader's process has ended; must not block */
     public CrashMonitor(
@@ -56,7 +56,7 @@ public final class CrashMonitor {
         this.workers = workers;
         this.onCrash = onCrash;
         this.ownProcess = detectors.isEnabled() ? detectors.ownProcess() : "";
-        this.marker = detectors.marker();
+        this.leaderMarker = detectors.leaderMarker();
     }
 
     /** The name of this process in its claims. May be empty. */
@@ -78,23 +78,23 @@ public final class CrashMonitor {
         target = process.isEmpty() || process.equals(ownProcess) ? null : new Target(process, seenAtNs);
         // This check is synchronous, because a starting application stops waiting once the first poll finds a live
         // leader.
-        if (!polled && target != null && record != null && marker != null && marker.provesEndOf(record)) {
-            lastOfEnded = record;
+        if (!polled && target != null && record != null && leaderMarker != null && leaderMarker.provesEndOf(record)) {
+            recordOfEndedLeader = record;
         }
         polled = true;
     }
 
     /** Notes a confirmed renewal of this process. Never blocks or throws. */
     public void renewed(LeaseRecord record) {
-        if (marker != null) {
-            marker.renewed(record, workers);
+        if (leaderMarker != null) {
+            leaderMarker.renewed(record, workers);
         }
     }
 
     /** Notes that this process's term is over. Deletes a file, so call it after the release. */
     public void termEnded() {
-        if (marker != null) {
-            marker.remove();
+        if (leaderMarker != null) {
+            leaderMarker.remove();
         }
     }
 
@@ -122,7 +122,7 @@ public final class CrashMonitor {
         return record != null
                 && record.sequence() > 0
                 && !record.process().isEmpty()
-                && (record.process().equals(endedProcess) || record.equals(lastOfEnded))
+                && (record.process().equals(endedProcess) || record.equals(recordOfEndedLeader))
                 && detectors.isEnabled();
     }
 

@@ -121,12 +121,12 @@ class MysqlDialect extends Dialect {
     @Override
     public void setIdleLimit(Connection transaction, Duration limit) throws SQLException {
         long seconds = Math.max(1, limit.toSeconds());
-        setIdleTimeouts(transaction, name -> kept(name) + " = " + before(name) + ", " + name + " = " + seconds);
+        setIdleTimeouts(transaction, name -> backupVariable(name) + " = " + originalValue(name) + ", " + name + " = " + seconds);
     }
 
     @Override
     public void clearIdleLimit(Connection connection) throws SQLException {
-        setIdleTimeouts(connection, name -> name + " = " + before(name) + ", " + kept(name) + " = null");
+        setIdleTimeouts(connection, name -> name + " = " + originalValue(name) + ", " + backupVariable(name) + " = null");
     }
 
     private void setIdleTimeouts(Connection connection, UnaryOperator<String> change) throws SQLException {
@@ -136,11 +136,11 @@ class MysqlDialect extends Dialect {
     }
 
     /** SQL for the variable's original value. The cast is needed because an unset user variable is a string. */
-    private static String before(String name) {
-        return "cast(coalesce(" + kept(name) + ", @@" + name + ") as signed)";
+    private static String originalValue(String name) {
+        return "cast(coalesce(" + backupVariable(name) + ", @@" + name + ") as signed)";
     }
 
-    private static String kept(String name) {
+    private static String backupVariable(String name) {
         return "@lease_" + name;
     }
 

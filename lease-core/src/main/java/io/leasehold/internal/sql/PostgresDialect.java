@@ -99,7 +99,7 @@ final class PostgresDialect extends Dialect {
         try {
             return new PostgresDialect(session.value(findEpochKey(stateTable)));
         } catch (SQLException e) {
-            if (SqlFailure.showsNoValue(e)) {
+            if (SqlFailure.isOperational(e)) {
                 throw e;
             }
             LOG.debug("The indexes of the table {} can't be read", stateTable, e);

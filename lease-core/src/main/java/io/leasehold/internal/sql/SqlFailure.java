@@ -29,7 +29,7 @@ public enum SqlFailure {
     /** The SQL state for a column that is missing or has unexpected contents. */
     public static final String OTHER_COLUMN = "42703";
 
-    private static final Set<String> HARMLESS_CLASSES = Set.of("08", "40", "53", "57");
+    private static final Set<String> OPERATIONAL_CLASSES = Set.of("08", "40", "53", "57");
 
     /** Asks every dialect, because a failure can come before the database is known. */
     public static SqlFailure of(SQLException failure) {
@@ -57,13 +57,13 @@ public enum SqlFailure {
      * Whether the failure concerns the connection, concurrency, resources or an operator's intervention. Such a failure
      * may be temporary, and its message quotes no column values.
      */
-    public static boolean showsNoValue(SQLException failure) {
+    public static boolean isOperational(SQLException failure) {
         if (failure instanceof SQLTransientConnectionException
                 || failure instanceof SQLNonTransientConnectionException) {
             return true;
         }
         String state = String.valueOf(failure.getSQLState());
-        return HARMLESS_CLASSES.stream().anyMatch(state::startsWith);
+        return OPERATIONAL_CLASSES.stream().anyMatch(state::startsWith);
     }
 
     /** Describes the failure by its type and codes, without any column values. */

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
  * Thrown if a directory may not be the one that holds the lease's history. Its marker is missing, damaged or that of
  * another lease, or the directory is a copy, or it has two histories.
  */
-final class MarkerException extends IOException {
+final class WrongDirectoryException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final String problem;
     private final String action;
 
-    MarkerException(String problem, String action, @Nullable Throwable cause) {
+    WrongDirectoryException(String problem, String action, @Nullable Throwable cause) {
         super(problem + ". " + action, cause);
         this.problem = problem;
         this.action = action;

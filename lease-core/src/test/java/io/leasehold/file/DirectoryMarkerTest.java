@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The marker tells one directory from another, and from an emptied one. */
-class MarkerTest {
+class DirectoryMarkerTest {
     private static final String MARKER = EpochDirectory.MARKER;
 
     @TempDir
