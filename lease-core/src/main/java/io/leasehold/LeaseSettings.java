@@ -2,6 +2,7 @@ package io.leasehold;
 
 import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.Texts;
+import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * @param stepDownTimeout how long a leader keeps renewing while it waits for its work to stop; at least the drain
  *     timeout
  */
-@SuppressWarnings("deprecation")
 public record LeaseSettings(
         String name,
         String holderPrefix,
@@ -78,7 +78,7 @@ public record LeaseSettings(
         Duration needed = renewals.plus(drainTimeout);
         if (ttl.minus(margin(ttl)).compareTo(needed) < 0) {
             boolean renewsRarely = renewals.compareTo(drainTimeout) > 0;
-            throw new InvalidSettingException(
+            throw Refusals.setting(
                     renewsRarely ? "renew-interval" : "drain-timeout",
                     (renewsRarely ? renewInterval : drainTimeout).toString(),
                     "two renew intervals and the drain timeout take " + needed + ", but the ttl of " + ttl
@@ -86,14 +86,14 @@ public record LeaseSettings(
                     "Shorten it, or lengthen the ttl.");
         }
         if (retryDelay.compareTo(renewInterval) > 0) {
-            throw new InvalidSettingException(
+            throw Refusals.setting(
                     "retry-delay",
                     retryDelay.toString(),
                     "it must not be longer than the renew interval, " + renewInterval,
                     "Shorten the retry delay.");
         }
         if (stepDownTimeout.compareTo(drainTimeout) < 0) {
-            throw new InvalidSettingException(
+            throw Refusals.setting(
                     "step-down-timeout",
                     stepDownTimeout.toString(),
                     "it must not be shorter than the drain timeout, " + drainTimeout,
@@ -213,7 +213,7 @@ public record LeaseSettings(
 
     private static void requireText(String setting, String value) {
         if (value.isBlank() || value.length() > MAX_TEXT || !Texts.isPlain(value)) {
-            throw new InvalidSettingException(
+            throw Refusals.setting(
                     setting,
                     "'" + printable(value) + "'",
                     "it must have 1 to " + MAX_TEXT + " characters, not only blanks, and no control characters",
@@ -229,14 +229,14 @@ public record LeaseSettings(
 
     private static void requireDuration(String setting, Duration value, Duration least) {
         if (value.compareTo(least) < 0 || value.compareTo(LONGEST) > 0) {
-            throw new InvalidSettingException(
+            throw Refusals.setting(
                     setting,
                     value.toString(),
                     "it must be between " + least + " and " + LONGEST.toDays() + " days",
                     "Write a duration with its unit, such as 30s or 500ms.");
         }
         if (!value.isZero() && value.compareTo(SHORTEST) < 0) {
-            throw new InvalidSettingException(
+            throw Refusals.setting(
                     setting,
                     value.toString(),
                     "durations below a millisecond are not supported",

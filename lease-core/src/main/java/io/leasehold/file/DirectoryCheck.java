@@ -1,7 +1,7 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
-import io.leasehold.store.UnsuitableStoreException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
  * Detects a misconfigured directory at startup. A failure that may be temporary, such as an unavailable file server,
  * doesn't fail the startup, because the election retries.
  */
-@SuppressWarnings("deprecation")
 final class DirectoryCheck {
     private final Path path;
     private final FileOperations files;
@@ -251,6 +250,6 @@ final class DirectoryCheck {
     }
 
     private LeaseConfigurationException unsuitable(String problem, String action, @Nullable Throwable cause) {
-        return new UnsuitableStoreException(path + " " + problem + ".", action, cause);
+        return Refusals.store(path + " " + problem + ".", action, cause);
     }
 }

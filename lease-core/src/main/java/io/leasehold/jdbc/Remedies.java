@@ -1,13 +1,12 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.internal.sql.SqlFailure;
-import io.leasehold.store.UnsuitableStoreException;
 import java.sql.SQLException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The remedies for database failures. They appear in retry warnings and in startup failures. */
-@SuppressWarnings("deprecation")
 final class Remedies {
     private final String table;
     private final String property;
@@ -38,7 +37,7 @@ final class Remedies {
         boolean isMisconfiguration =
                 kind == SqlFailure.NO_TABLE || kind == SqlFailure.OTHER_COLUMNS || kind == SqlFailure.DENIED;
         if (isMisconfiguration && advice != null) {
-            throw new UnsuitableStoreException(
+            throw Refusals.store(
                     "The table cannot be used for " + what + ": " + failure.getMessage() + ".", advice, failure);
         }
     }

@@ -12,9 +12,9 @@ import io.fabric8.kubernetes.client.dsl.MixedOperation;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
-import io.leasehold.store.UnsuitableStoreException;
 import java.net.HttpURLConnection;
 import java.net.URL;
 import java.util.List;
@@ -28,7 +28,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads and writes one named object on the API server, with one request for each operation. Thread-safe. */
-@SuppressWarnings("deprecation")
 final class ApiObject<T extends HasMetadata> {
     private static final Logger LOG = LoggerFactory.getLogger(ApiObject.class);
     private static final int LONGEST_REASON = 500;
@@ -185,7 +184,7 @@ final class ApiObject<T extends HasMetadata> {
             }
             if (answer != null && answer.getEvaluationError() == null && Boolean.FALSE.equals(answer.getAllowed())) {
                 String reason = answer.getReason() == null ? "" : " " + answer.getReason();
-                throw new UnsuitableStoreException(describe(verb) + " is not allowed." + reason, advice(verb), null);
+                throw Refusals.store(describe(verb) + " is not allowed." + reason, advice(verb), null);
             }
         }
         return true;

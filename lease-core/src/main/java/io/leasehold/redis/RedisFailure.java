@@ -1,6 +1,6 @@
 package io.leasehold.redis;
 
-import io.leasehold.store.UnsuitableStoreException;
+import io.leasehold.internal.refusal.Refusals;
 import io.lettuce.core.RedisCommandTimeoutException;
 import java.time.Duration;
 import java.util.Objects;
@@ -9,7 +9,6 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** A Redis command has failed, and its outcome is unknown. The message names the problem and any known remedy. */
-@SuppressWarnings("deprecation")
 final class RedisFailure extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -64,7 +63,7 @@ final class RedisFailure extends Exception {
     /** Throws a configuration error if a retry can't fix this failure. */
     void requireSuitable(String what) {
         if (refusal != null && refusal.isMisconfiguration()) {
-            throw new UnsuitableStoreException(what + " cannot be used: " + found + ".", refusal.advice(), this);
+            throw Refusals.store(what + " cannot be used: " + found + ".", refusal.advice(), this);
         }
     }
 }
