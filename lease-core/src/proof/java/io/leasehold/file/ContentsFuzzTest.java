@@ -24,7 +24,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Whatever is in a file: it is understood as what it says, or named and refused, and no older one is used in its place. */
+/** Any file is either parsed correctly or refused by name. An older file is never used in its place. */
 @Tag("search")
 class ContentsFuzzTest {
     private static final String LEASE =
@@ -34,7 +34,7 @@ class ContentsFuzzTest {
             + "\"seeded\":true,\"entries\":{\"orders\":\"17\",\"k\u00fcche\":\"\"}}";
     private static final String MARKER = "{\"kind\":\"lease\",\"lease\":\"orders\",\"id\":\"4711\"}";
 
-    /** Reads leniently; apart from the code under test. */
+    /** A lenient parser that is independent of the code under test. */
     private static final JsonMapper ORACLE = JsonMapper.builder()
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)

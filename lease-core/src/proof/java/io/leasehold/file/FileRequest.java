@@ -9,22 +9,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation on files that a process asks for.
+ * A file operation that a process requests.
  *
- * @param path what it is done to; for a link or a move the name that it makes
- * @param from the existing file of a link or a move; null for all others
- * @param text what a new file gets to hold; empty for all others
- * @param limit the most that is read
+ * @param path the file or directory; for a link or a move, the new name
+ * @param from the existing file of a link or a move; otherwise null
+ * @param text the contents of a new file; otherwise empty
+ * @param limit the maximum number of bytes to read
  */
 public record FileRequest(
         Operation operation, Path path, @Nullable Path from, String text, int limit) {
 
-    /** What is answered to a request that succeeds: the names in a directory, what is in a file, or nothing. */
+    /** The result of a successful request: a listing, a file's contents, or nothing. */
     public record Answer(List<String> names, @Nullable String text) {
         static final Answer DONE = new Answer(List.of(), null);
     }
 
-    /** Does it. */
     public Answer performOn(SimulatedDisk disk) throws IOException {
         switch (operation) {
             case LIST -> {
@@ -49,7 +48,7 @@ public record FileRequest(
         return operation == Operation.LIST || operation == Operation.READ;
     }
 
-    /** Whether it makes or takes away a file that no other process looks at, except to clean up. */
+    /** Whether it creates or deletes a temporary file, which other processes touch only to clean up. */
     public boolean concernsATemporaryFile() {
         return (operation == Operation.CREATE || operation == Operation.DELETE) && isTemporary(name(path));
     }
@@ -59,7 +58,7 @@ public record FileRequest(
         return WholeFiles.isTemporaryUpTo(Long.MAX_VALUE, name);
     }
 
-    /** Whether it reads the marker, which nobody ever writes again. */
+    /** Whether it reads the directory marker, which never changes. */
     public boolean readsTheMarker() {
         return operation == Operation.READ && name(path).equals(EpochDirectory.MARKER);
     }

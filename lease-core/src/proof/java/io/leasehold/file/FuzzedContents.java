@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Garbles a valid file as crashes, other programs, editors and people do: with an eye for what a file of this kind is made of. */
+/** Damages a valid file as a crash, another program or an editor would. The changes target its JSON structure. */
 public final class FuzzedContents {
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":(\"[^\"]*\"|\\{[^{}]*\\}|[^,{}\\[\\]\"]+)");
 
@@ -95,7 +95,7 @@ public final class FuzzedContents {
 
     private final SplittableRandom random;
 
-    /** Draws from a source of its own, so that a seed repeats everything. */
+    /** Uses only the given generator, so that a seed reproduces a run. */
     public FuzzedContents(SplittableRandom random) {
         this.random = random;
     }

@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A process's way to files that are in somebody else's hands: each operation is asked for, and answered from there. */
+/** Turns each file operation of a process into a {@link FileRequest}, which the test answers. */
 public final class RequestedFiles implements FileOperations {
-    /** Whoever has the files. */
+    /** Answers the requests. */
     public interface Answering {
 
         /** Called on the thread that needs the answer; may keep it waiting. */

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a database may refuse, lose or be set to. */
+/** The stores' reactions to a database's errors, lost data and settings. */
 @Tag("servers")
 class DatabaseFailuresTest {
     private final String name = TestDatabase.newName();

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What the stores take of the application's pool, and how they give it back. */
+/** How the stores borrow and return the connections of the application's pool. */
 @Tag("servers")
 class DatabasePoolTest {
 
@@ -202,7 +202,7 @@ class DatabasePoolTest {
         }
     }
 
-    /** At rest, there is a look at the lease's state and a renewal each renew interval, and nothing else. */
+    /** An idle leader only reads its state and renews, once in each renew interval. */
     @ParameterizedTest
     @CsvSource({"POSTGRESQL,1", "POSTGRESQL,10", "POSTGRESQL,100", "MARIADB,100"})
     void allLeasesOfAProcessShareOneConnection(TestDatabase database, int leases) throws Exception {
@@ -236,7 +236,7 @@ class DatabasePoolTest {
         }
     }
 
-    /** What the server says of its own write, as a trigger sees it. */
+    /** A trigger records the setting that is in effect during the write. */
     @ParameterizedTest
     @CsvSource({"off,on", "on,on", "local,local", "remote_apply,remote_apply"})
     void aWriteToPostgresqlIsAcknowledgedOnlyWhenItIsOnDisk(String applications, String ours) throws Exception {

@@ -223,7 +223,7 @@ class DatabaseTransactionsTest {
         }
     }
 
-    /** A lease whose holder hears nothing of it any more, as one that is frozen or cut off. */
+    /** A lease store that stops answering, as if its holder were frozen or cut off. */
     private static final class Freezing extends ConditionalLeaseStore {
         private final LeaseStore store;
         private volatile boolean frozen;

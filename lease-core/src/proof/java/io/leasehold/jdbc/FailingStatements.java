@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
-/** A data source that counts statements on the two tables, and whose next updates are undone with an SQL state and a code that a test chooses. */
+/**
+ * A data source that counts the statements on the two tables. A test can make its next updates fail with a given SQL
+ * state and code.
+ */
 final class FailingStatements {
     private static final Pattern TABLE = Pattern.compile("\\blease(_state)?\\b");
 

@@ -77,7 +77,9 @@ class PostgresWatchTest {
         return record;
     }
 
-    /** A watch whose first notice, that it listens, has come: it listens on the connection of the lease's first call. */
+    /**
+     * Starts a watch, and waits for its first notification. It subscribes on the connection of the lease's first call.
+     */
     private static Closeable listening(LeaseStore store, AtomicInteger count) throws Exception {
         Closeable watch = store.watch(count::incrementAndGet);
         await().until(() -> {
@@ -214,7 +216,7 @@ class PostgresWatchTest {
     void aHandOverIsNoticedAtOnce() throws Exception {
         LeaseSettings settings =
                 LeaseSettings.builder(name).ttl(Duration.ofHours(1)).build();
-        // Who does not listen does not tell; who listens late looks once more by itself.
+        // The holder sends notifications only if it has subscribed. A standby that subscribes late polls once more.
         try (Closeable own = listening(holder, new AtomicInteger());
                 LeaderLease first = new LeaderLease(settings, holder, null);
                 LeaderLease second = new LeaderLease(settings, standby, null)) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
-/** A pool whose transactions are serializable, and do not commit by themselves, until the store asks for it. */
+/** The stores on a pool whose connections are serializable and have auto-commit turned off. */
 @Tag("servers")
 class SerializableTest {
 

@@ -22,7 +22,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
-/** What the fence costs: transactions a second on a PostgreSQL that writes to its disk, with it and without. Runs only when named. */
+/** Measures transactions per second on a durable PostgreSQL, with and without the fence. Runs only when named. */
 class TransactionFigures {
     private static final Duration ROUND = Duration.ofMillis(300);
     private static final int WARM_UP = 10;
@@ -103,7 +103,7 @@ class TransactionFigures {
         return done.sum();
     }
 
-    /** As an order service has it: a look, two rows, and a commit. */
+    /** A typical transaction of an order service: a query, two rows, and a commit. */
     private static void transaction(HikariDataSource pool, StateSession session, Kind kind, String key)
             throws Exception {
         try (Connection connection = pool.getConnection()) {

@@ -57,7 +57,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is asked of the API server, and what each of its answers means. */
+/** The requests to the API server, and the handling of each response. */
 @Tag("servers")
 class KubernetesAnswersTest {
     private static final Duration SHORT = Duration.ofMillis(500);
@@ -117,7 +117,7 @@ class KubernetesAnswersTest {
         assertThat(api.requestsAbout(name)).isEqualTo(2);
     }
 
-    /** Without its uid, a real API server creates a Lease that was deleted anew, whatever version the request names. */
+    /** Without the uid, a real API server recreates a deleted Lease, regardless of the request's version. */
     @Test
     void anUpdateNamesTheVersionAndTheUidOfWhatItReplaces() throws Exception {
         LeaseRecord first = held(claim("a", 1));
@@ -329,7 +329,7 @@ class KubernetesAnswersTest {
         }
     }
 
-    /** The filters that protect the API server answer with a text, and say when to come back in the header only. */
+    /** The API server's overload filters reply in plain text, and name the delay only in a header. */
     private static Fault refusal(int code, @Nullable String retryAfter) {
         return (request, usual) -> {
             MockResponse answer =
@@ -378,7 +378,7 @@ class KubernetesAnswersTest {
         assertThat(api.state(name).snapshot()).isEqualTo(Map.of("orders", "2"));
     }
 
-    /** What the server answers when it carries out a call's request only after another call. */
+    /** Delays a call's request until after another call, and returns the server's response to it. */
     private static MockResponse late(String method, ThrowingCallable call, ThrowingCallable meanwhile)
             throws Exception {
         AtomicReference<Callable<MockResponse>> request = new AtomicReference<>();
@@ -415,7 +415,7 @@ class KubernetesAnswersTest {
         }
     }
 
-    /** Answers every request, until the server is closed, with a beginning and nothing more. */
+    /** Answers every request with an incomplete response, until the server is closed. */
     private static void answerHalf(ServerSocket server) {
         List<Socket> unfinished = new ArrayList<>();
         try {

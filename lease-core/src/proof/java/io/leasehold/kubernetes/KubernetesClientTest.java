@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The stores' own client: what it takes from the application's, and what not. */
+/** The settings that the stores' client copies from the application's client, and those that it overrides. */
 @Tag("servers")
 class KubernetesClientTest {
     private static MockApiServer api;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an account may not do is known before anybody relies on the store. */
+/** The startup check finds missing permissions. */
 @Tag("servers")
 class KubernetesPermissionsTest {
     private static MockApiServer api;
@@ -54,7 +54,7 @@ class KubernetesPermissionsTest {
                 && request.body().contains("\"resource\":\"" + resource + "\"");
     }
 
-    /** Every account may be asked about, and may do all but one thing. */
+    /** Makes access reviews allow everything except one verb on one resource. */
     private static void mayNot(String verb, String resource, String more) {
         api.fault(
                 KubernetesPermissionsTest::isReview,

@@ -8,7 +8,7 @@ import java.util.UUID;
 import org.bson.BsonBinary;
 import org.bson.Document;
 
-/** The fence documents and tags that release {@code fef286d} leaves, one pair for each aborted transaction. */
+/** The fence documents and tags that an earlier release leaves, one pair for each aborted transaction. */
 public final class LeakedFences {
     private LeakedFences() {}
 

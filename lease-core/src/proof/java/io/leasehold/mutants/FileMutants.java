@@ -57,7 +57,8 @@ final class FileMutants {
                         Mutant.edit(
                                 "file/FileStateStore.java",
                                 "session.seed();",
-                                "byte[] seeded = session.segment(entries); directory.replaceDurably(epoch, seeded); session.written.add(Session.checksum(seeded));")),
+                                "byte[] seeded = session.segment(entries); directory.replaceDurably(epoch, seeded);"
++ " session.written.add(Session.checksum(seeded));")),
                 Mutant.simulated(
                         "A_COMMIT_LISTS_BEFORE_ITS_WRITE",
                         Rule.COMMITS_ARE_KEPT,

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What leases have in common that are kept in one Redis. */
+/** The leases in one Redis share their connections. */
 @Tag("servers")
 @Timeout(120)
 class RedisConnectionsTest {
@@ -45,7 +45,7 @@ class RedisConnectionsTest {
         server.close();
     }
 
-    /** Without the one that asks. */
+    /** Counts the connections, except the one that sends this query. */
     private long connections() {
         return server.command("CLIENT", "LIST").lines().count() - 1;
     }

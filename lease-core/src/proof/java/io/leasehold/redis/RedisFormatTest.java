@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What is written into Redis, and what is made of things that others write there. */
+/** The format in Redis, and the handling of data that other clients write. */
 @Tag("servers")
 class RedisFormatTest {
     @RegisterExtension

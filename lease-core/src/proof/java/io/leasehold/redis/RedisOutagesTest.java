@@ -84,8 +84,8 @@ class RedisOutagesTest {
         time.assertDuring(TTL.multipliedBy(2), () -> lease.requireEpoch() == epoch);
     }
 
-    /** With time for the connection to be made. */
-    private static LeaseSnapshot firstLook(RedisLeaseStore store) {
+    /** Retries until the connection is open. */
+    private static LeaseSnapshot firstRead(RedisLeaseStore store) {
         return await().ignoreExceptions().until(store::read, Objects::nonNull);
     }
 
@@ -96,7 +96,7 @@ class RedisOutagesTest {
     @Test
     void aCommandThatWasNotSentDuringAnOutageIsNotSentAfterIt() throws Exception {
         RedisLeaseStore store = store(PATIENT);
-        LeaseSnapshot free = firstLook(store);
+        LeaseSnapshot free = firstRead(store);
         server.close();
         assertThatThrownBy(() -> store.replace(free, claim("a", 1))).isInstanceOf(LeaseStoreException.class);
         server.start();
@@ -110,7 +110,7 @@ class RedisOutagesTest {
         LeaseRecord record = claim("a", 1);
         RedisLeaseStore patient = store(PATIENT);
         assertThat(patient.replace(patient.read(), record)).isEqualTo(WriteOutcome.CONFIRMED);
-        LeaseSnapshot own = firstLook(store);
+        LeaseSnapshot own = firstRead(store);
         server.pause();
         for (int late = 1; late <= 3; late++) {
             LeaseRecord next = record.renewed(late, record.ttl(), record.expiresAt());
@@ -121,7 +121,7 @@ class RedisOutagesTest {
         }
         server.resume();
         await().until(() -> stats().contains("cmdstat_evalsha:calls=2"));
-        assertThat(Objects.requireNonNull(firstLook(store).record()).sequence())
+        assertThat(Objects.requireNonNull(firstRead(store).record()).sequence())
                 .as("of three writes on one condition the first counts")
                 .isEqualTo(1);
     }
@@ -131,7 +131,7 @@ class RedisOutagesTest {
         RedisLeaseStore connected = store(CALL);
         RedisLeaseStore unconnected = store(CALL);
         RedisStateStore state = new RedisStateStore(stores(CALL), "orders");
-        assertThat(firstLook(connected).epoch()).isZero();
+        assertThat(firstRead(connected).epoch()).isZero();
         StateSession session = await().ignoreExceptions().until(() -> state.open(1, "a", "lease"), Objects::nonNull);
         server.pause();
         try {
@@ -298,7 +298,7 @@ class RedisOutagesTest {
         Briefly.watch(Duration.ofMillis(300), () -> assertThat(notices).hasValue(2));
         await().ignoreExceptions().until(() -> watched.read().record() == null);
         await().until(() -> notices.get() == 3);
-        assertThat(writing.replace(firstLook(writing), renewed(record))).isEqualTo(WriteOutcome.CONFIRMED);
+        assertThat(writing.replace(firstRead(writing), renewed(record))).isEqualTo(WriteOutcome.CONFIRMED);
         await().until(() -> notices.get() == 4);
         watch.close();
         watch.close();

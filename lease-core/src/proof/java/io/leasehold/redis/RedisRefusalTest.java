@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a server refuses is never taken for a free lease, and the message says who has to do what. */
+/** An error reply never counts as a free lease, and its message names the remedy. */
 @Tag("servers")
 class RedisRefusalTest {
     private static final RedisServer SERVER = new RedisServer();
@@ -124,7 +124,7 @@ class RedisRefusalTest {
                 .build();
         try (RedisStores without = SERVER.stores(PATIENCE);
                 RedisStores other = RedisStores.to(wrong, OPTIONS)) {
-            // Lettuce now and then tells of the end of the connection, and not of the refusal that led to it.
+            // Lettuce sometimes reports the closed connection instead of the error that closed it.
             await().untilAsserted(() -> assertThatThrownBy(() -> new RedisLeaseStore(without, "orders").read())
                     .isInstanceOf(LeaseStoreException.class)
                     .hasMessageContaining("asks for a user name and a password"));
@@ -257,7 +257,7 @@ class RedisRefusalTest {
                 .build();
         try (RedisStores permitted = RedisStores.to(uri, OPTIONS)) {
             store = new RedisLeaseStore(permitted, "orders");
-            // A new connection may be lost again at once, and whoever reads a lease tries again.
+            // A new connection may be lost again at once, so this retries as an election does.
             LeaseSnapshot found = await().ignoreExceptions().until(store::read, read -> read.epoch() == 1);
             assertThat(store.write(found, claim("b", 2)))
                     .as("one answer, not one that is looked for")

@@ -95,7 +95,7 @@ class RedisSentinelTest {
         return lease;
     }
 
-    /** Commits where one leads; whether it was acknowledged. */
+    /** Commits if the instance leads, and returns whether the commit was acknowledged. */
     private static boolean commits(LeaderLease lease, String value) {
         if (!lease.isHeld()) {
             return false;
@@ -125,7 +125,7 @@ class RedisSentinelTest {
         awaitServer().until(() -> replica.command("INFO", "replication").contains("role:master"));
     }
 
-    /** The former master takes writes for seconds yet, and they are lost: only what its successor has counts. */
+    /** Checks the new master, because the former one accepts writes for a few more seconds, and these are lost. */
     private void awaitCommitThatIsKept(LeaderLease one, LeaderLease other) {
         awaitServer()
                 .until(() -> (commits(one, "18") || commits(other, "18"))

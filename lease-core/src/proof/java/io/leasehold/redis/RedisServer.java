@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A real Redis in a process of its own, which keeps nothing; started again it has the port that it had before. */
+/** A real Redis process without persistence. It keeps its port across restarts. */
 public final class RedisServer implements AutoCloseable {
     private static final Path PROGRAM = Path.of("/usr/bin/redis-server");
     private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -30,7 +30,7 @@ public final class RedisServer implements AutoCloseable {
     private final int port = Ports.reserve();
     private @Nullable Process process;
 
-    /** The one server that tests share which do it no harm. */
+    /** Returns the shared server, for tests that don't disturb it. */
     public static synchronized RedisServer shared() {
         if (shared == null) {
             RedisServer server = new RedisServer();
@@ -53,7 +53,7 @@ public final class RedisServer implements AutoCloseable {
         run(all);
     }
 
-    /** As a sentinel, which writes to its configuration. */
+    /** Starts the process as a sentinel, which rewrites its configuration file. */
     public void startSentinel(Path configuration) {
         run(List.of(configuration.toString(), "--sentinel"));
     }
@@ -72,12 +72,12 @@ public final class RedisServer implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        // Also where a test is broken off.
+        // Stops the server even if the test is aborted.
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
         await().atMost(LIMIT).ignoreExceptions().until(() -> !command("PING").isEmpty());
     }
 
-    /** What a replica got from its master is in a file. */
+    /** Deletes the file in which a replica keeps its master's data. */
     private void forget() {
         try {
             Files.deleteIfExists(copy());
@@ -90,7 +90,7 @@ public final class RedisServer implements AutoCloseable {
         return Path.of(System.getProperty("java.io.tmpdir"), "none-" + port + ".rdb");
     }
 
-    /** At once, as if killed. */
+    /** Kills the process. */
     @Override
     public void close() {
         if (process == null) {
@@ -108,7 +108,7 @@ public final class RedisServer implements AutoCloseable {
         forget();
     }
 
-    /** Stops the process where it is; it keeps its connections and takes new ones, and answers nothing. */
+    /** Freezes the process. It keeps its connections and accepts new ones, but doesn't reply. */
     void pause() {
         signal("-STOP");
     }
@@ -143,7 +143,7 @@ public final class RedisServer implements AutoCloseable {
         return RedisStores.to(RedisURI.create("127.0.0.1", port), new RedisStores.Options("lease:", timeout));
     }
 
-    /** The first line of the answer, with its type; for a text, the text. */
+    /** Sends a command. Returns the text of a bulk reply, and otherwise the reply's first line with its type. */
     public String command(String... words) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout((int) LIMIT.toMillis());

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A claim wins where it is known to have won, whatever its file operations answer. */
+/** A claim is confirmed only if it has certainly won, whichever file operations fail. */
 class ClaimFaultsTest {
-    /** More than a claim has operations. */
+    /** An upper bound for the operations of a claim. */
     private static final int OPERATIONS = 20;
 
     @TempDir
@@ -43,7 +43,7 @@ class ClaimFaultsTest {
         begin("lease");
     }
 
-    /** A lease whose epoch 1 is there to be succeeded. */
+    /** Creates a lease with epoch 1 as the predecessor. */
     private void begin(String name) throws Exception {
         directory = new TestDirectory(temporary.resolve(name));
         directory.leaseStore().initialize();
@@ -167,7 +167,7 @@ class ClaimFaultsTest {
         assertNotReleased();
     }
 
-    /** Two files of 0 bytes look alike; their numbers do not. */
+    /** Two empty files have equal contents, but different epochs. */
     @Test
     void anEpochWithTheSameContentsIsNotThePredecessor() throws Exception {
         directory.write("term-1.json", "");
@@ -197,7 +197,7 @@ class ClaimFaultsTest {
         assertThat(store.replace(observed, own)).isEqualTo(WriteOutcome.UNVERIFIED);
     }
 
-    /** Whatever step of the claim the predecessor's renew falls on, they never both rely on their write. */
+    /** The predecessor renews at each step of the claim in turn. */
     @Test
     void aClaimAndARenewAreNeverBothConfirmedAtAnyStep() throws Exception {
         int confirmedRenews = 0;
@@ -221,7 +221,7 @@ class ClaimFaultsTest {
         assertThat(confirmedClaims).isPositive();
     }
 
-    /** Whatever step of the claim another claim falls on, of the same epoch or the next one, only one of them leads. */
+    /** A rival claims the same or the next epoch at each step of the claim in turn. */
     @Test
     void twoClaimsAreNeverBothConfirmedAtAnyStep() throws Exception {
         for (int step = 0; step < OPERATIONS; step++) {
@@ -263,7 +263,7 @@ class ClaimFaultsTest {
         }
     }
 
-    /** The outcome; unverified where it is not known, or the process ended. */
+    /** Returns the outcome, or {@code UNVERIFIED} after a failure or a crash. */
     private WriteOutcome claimWith(FaultyFiles claimants) {
         try {
             return directory.leaseStore(claimants).replace(observed, own);

@@ -45,7 +45,7 @@ class CleanUpTest {
                 Json.write(new LeaseRecord("old", "c" + epoch, epoch, 4, TTL, EXPIRES_AT, false)));
     }
 
-    /** The first renew of a term, by which its holder is known to lead. */
+    /** Claims the lease and renews it once, which triggers the cleanup. */
     private void claimAndRenew() throws Exception {
         FileLeaseStore store = lease.leaseStore(files);
         LeaseRecord record = claim("a", HIGHEST);
@@ -138,7 +138,7 @@ class CleanUpTest {
         assertThat(lease.names()).contains("term-1.json");
     }
 
-    /** Opens an epoch, leaves a write, and looks at it as with the first renewal. */
+    /** Opens an epoch, commits, and verifies the state as the first renewal does. */
     private StateSession lead(long epoch) {
         StateSession session = state.stateStore(files).open(epoch, "a", "id");
         session.write(entries -> Map.of("orders", String.valueOf(epoch)));

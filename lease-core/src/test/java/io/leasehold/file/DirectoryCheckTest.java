@@ -20,7 +20,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only a person can mend is said at the start, with what to do; what may pass is waited for. */
+/** A misconfigured directory fails the startup with a remedy. A temporary failure doesn't. */
 class DirectoryCheckTest {
     private static final FileStores.Options DO_NOT_CREATE = new FileStores.Options(false, false);
 
@@ -154,7 +154,7 @@ class DirectoryCheckTest {
         assertThat(open(direct).read().leaseId()).isNotBlank();
     }
 
-    /** What it points to may not be mounted yet. */
+    /** The link's target may not be mounted yet. */
     @Test
     void aSymbolicLinkToNothingIsWaitedFor() throws Exception {
         Path path = Files.createSymbolicLink(temporary.resolve("lease"), temporary.resolve("none"));

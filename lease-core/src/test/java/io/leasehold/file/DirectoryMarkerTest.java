@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The marker tells one directory from another, and from an emptied one. */
+/** The directory marker distinguishes a directory from another one, and from an emptied one. */
 class DirectoryMarkerTest {
     private static final String MARKER = EpochDirectory.MARKER;
 
@@ -190,7 +190,7 @@ class DirectoryMarkerTest {
         assertThat(store.open(2, "b", "id").entries()).isEqualTo(Map.of("orders", "17"));
     }
 
-    /** Whatever the end of a process leaves of the first marker, the lease can be used, or a message says what to do. */
+    /** After a crash during the marker's creation, the lease either works or its error names the remedy. */
     @Test
     void aCrashAtAnyStepOfTheFirstMarkerIsNoDeadEnd() throws Exception {
         for (Fault fault : Fault.values()) {

@@ -30,7 +30,7 @@ class DurableDirectoryTest {
         }
     }
 
-    /** Each repetition is another choice of what a power failure leaves of what was not synced. */
+    /** In each repetition, the power failure loses a different set of unsynced changes. */
     @RepeatedTest(16)
     void aStateThatWasCommittedToANewDirectorySurvivesAPowerFailure(RepetitionInfo repetition) throws Exception {
         SimulatedDisk disk = new SimulatedDisk();

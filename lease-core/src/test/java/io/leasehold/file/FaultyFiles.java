@@ -13,11 +13,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file operations of one process, of which any can fail, lose its answer, be cut short by the end of the process, or
- * have something happen before or after it. It records what was called, in order.
+ * The file operations of one process, with injected faults. Any operation can fail, lose its result, crash the process,
+ * or run a hook before or after it. All calls are recorded in order.
  */
 public final class FaultyFiles implements FileOperations {
-    /** What can be called. */
     public enum Operation {
         LIST,
         READ,
@@ -29,11 +28,11 @@ public final class FaultyFiles implements FileOperations {
         CREATE_DIRECTORY
     }
 
-    /** What becomes of a call that a fault applies to. */
+    /** The effect of a fault on a call. */
     public enum Fault {
-        /** It does not happen, and an exception says that it failed. */
+        /** The call has no effect, and throws. */
         FAILS,
-        /** It happens, and an exception says that it failed. */
+        /** The call takes effect, but throws. */
         LOSES_ITS_ANSWER,
         /** The process ends before it. */
         CRASHES,
@@ -41,7 +40,7 @@ public final class FaultyFiles implements FileOperations {
         CRASHES_HALF_WAY
     }
 
-    /** One call: its number from 0, and the last component of the path that it changes or looks at. */
+    /** One call: its number from 0, and the last component of the path that it changes or reads. */
     public record Call(int number, Operation operation, String name) {
         /** Temporary files without their random part. */
         private static String plain(Path path) {
@@ -59,7 +58,7 @@ public final class FaultyFiles implements FileOperations {
         void run() throws Exception;
     }
 
-    /** The process has ended: none of its code may go on, not even to tidy up. */
+    /** Simulates a crash. No more code of the process may run, not even a cleanup. */
     static final class CrashedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
@@ -70,7 +69,7 @@ public final class FaultyFiles implements FileOperations {
 
     private record Rule(Predicate<Call> calls, Fault fault) {}
 
-    /** Something that happens once, or every time; compared by identity. */
+    /** A hook that runs once or every time. Events are compared by identity. */
     private static final class Event {
         private final Predicate<Call> calls;
         private final boolean before;
@@ -143,23 +142,23 @@ public final class FaultyFiles implements FileOperations {
         inject(call -> call.operation == operation, fault);
     }
 
-    /** Applies no fault any more. */
+    /** Removes all faults. */
     public void heal() {
         rules.clear();
         identityFails = false;
     }
 
-    /** Has something happen once, before the first call that matches. */
+    /** Runs the hook once, before the first call that matches. */
     public void before(Predicate<Call> matching, Hook hook) {
         events.add(new Event(matching, true, true, hook));
     }
 
-    /** Has something happen once, after the first call that matches. */
+    /** Runs the hook once, after the first call that matches. */
     void after(Predicate<Call> matching, Hook hook) {
         events.add(new Event(matching, false, true, hook));
     }
 
-    /** Has something happen every time, before a call that matches. */
+    /** Runs the hook before every call that matches. */
     public void beforeEach(Predicate<Call> matching, Hook hook) {
         events.add(new Event(matching, true, false, hook));
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The fence holds at whatever step one process is paused while another goes on. */
 class FenceInterleavingTest {
-    /** More than an open has operations. */
+    /** An upper bound for the operations of an open. */
     private static final int OPERATIONS = 18;
 
     @TempDir
@@ -87,7 +87,7 @@ class FenceInterleavingTest {
         assertThat(fenced).isPositive();
     }
 
-    /** The successor deletes the temporary file, so that the rename fails: the writer is told of the fence all the same. */
+    /** The rename fails because its source is gone, but the writer still gets a fence exception. */
     @Test
     void aCommitWhoseTemporaryFileItsSuccessorHasDeletedIsFenced() {
         FaultyFiles files = TestDirectory.files();

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A look at a lease shows the highest epoch, or fails. */
+/** A read of a lease shows the highest epoch, or fails. */
 class FileLeaseReadTest {
     @TempDir
     Path temporary;

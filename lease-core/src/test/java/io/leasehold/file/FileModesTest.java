@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who may read and write what the stores create: its owner, or its group too, whatever the umask. */
+/** New files are accessible to their owner, and optionally to their group, regardless of the umask. */
 class FileModesTest {
     private static final String OWNER_DIRECTORY = "rwx------";
     private static final String OWNER_FILE = "rw-------";

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever is in an epoch's file: a read never fails for it, the epoch stays, and it can be taken over. */
+/** Damaged contents never fail a read. The epoch still counts, and the lease can be taken over. */
 class LeaseContentsTest {
     private static final String RECORD =
             "{\"holder\":\"a\",\"claim\":\"c\",\"epoch\":7,\"sequence\":3,\"ttl\":\"PT30S\","

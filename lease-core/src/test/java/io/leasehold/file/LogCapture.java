@@ -7,17 +7,17 @@ import ch.qos.logback.core.read.ListAppender;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** What a class logs, or everybody, while a test looks. */
+/** Captures log events during a test. */
 public final class LogCapture implements AutoCloseable {
     private final Logger logger;
     private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
 
-    /** What everybody logs. */
+    /** Captures all loggers. */
     public LogCapture() {
         this(org.slf4j.Logger.ROOT_LOGGER_NAME);
     }
 
-    /** What one class logs. */
+    /** Captures the logger of one class. */
     public LogCapture(Class<?> type) {
         this(type.getName());
     }
@@ -36,7 +36,7 @@ public final class LogCapture implements AutoCloseable {
                 .toList();
     }
 
-    /** Who logged anything that an application shows by default. */
+    /** The names of the loggers that have logged at INFO or above. */
     public List<String> loggers() {
         return List.copyOf(appender.list).stream()
                 .filter(event -> event.getLevel().isGreaterOrEqual(Level.INFO))

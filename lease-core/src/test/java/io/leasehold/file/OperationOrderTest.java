@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The order in which the protocol writes, makes durable, and looks. */
+/** The order of the protocol's writes, syncs and reads. */
 class OperationOrderTest {
     @TempDir
     Path temporary;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process of another user is refused at the start, with the path and the cause, where it could never lead. */
+/** A process whose user could never lead is refused at startup, with the path and the cause. */
 class OtherUserTest {
     private static final String OTHER = "65534";
     private static final List<String> AS_OTHER =

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A renew counts where a look after it confirms it, whatever its file operations answer. */
+/** A renewal counts only if a listing after the write confirms it, whichever file operations fail. */
 class RenewFaultsTest {
-    /** More than a renew has operations. */
+    /** An upper bound for the operations of a renewal. */
     private static final int OPERATIONS = 12;
 
     private static final LeaseRecord HELD = renewed(claim("a", 5));
@@ -141,7 +141,7 @@ class RenewFaultsTest {
         assertThat(outcome).isEqualTo(WriteOutcome.SUPERSEDED);
     }
 
-    /** Whatever step of the renew a claim falls on, they never both rely on their write. */
+    /** A rival claims at each step of the renewal in turn. */
     @Test
     void aRenewAndAClaimAreNeverBothConfirmedAtAnyStep() throws Exception {
         int confirmedClaims = 0;
@@ -178,7 +178,7 @@ class RenewFaultsTest {
         }
     }
 
-    /** The outcome; unverified where it is not known, or the process ended. */
+    /** Returns the outcome, or {@code UNVERIFIED} after a failure or a crash. */
     private WriteOutcome renewWith(FaultyFiles holders) {
         try {
             return directory.leaseStore(holders).replace(own, NEXT);

@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file system in memory that several simulated hosts share. Every method is one atomic operation, and what one host did
- * the others see at once. What was not synced may be gone after a power failure. Listings are in the order of creation, so
- * that random names change nothing.
+ * A file system in memory that several simulated hosts share. Every method is one atomic operation, and all hosts see
+ * its effect at once. A power failure can lose unsynced changes. Listings are in the order of creation, so that random
+ * names change nothing.
  */
 public final class SimulatedDisk {
     /** The epoch files of a directory at some moment. */
@@ -127,7 +127,7 @@ public final class SimulatedDisk {
         folder.synced.keySet().removeIf(EpochDirectory::isEpochFile);
     }
 
-    /** Deletes the files of all epochs above one, as where a backup of then is restored. */
+    /** Deletes the files above an epoch, as if an old backup had been restored. */
     public void keepEpochsUpTo(Path directory, long epoch) throws IOException {
         Folder folder = folder(directory);
         folder.now.keySet().removeIf(name -> epochOf(name) > epoch);
@@ -202,7 +202,7 @@ public final class SimulatedDisk {
         return marker;
     }
 
-    /** Writes a marker, as a person does who confirms that a directory is the right one. */
+    /** Writes a directory marker, as an operator does to confirm a directory. */
     public void confirm(Path directory, byte[] marker) throws IOException {
         Node node = new Node();
         node.contents = marker;
@@ -211,7 +211,7 @@ public final class SimulatedDisk {
     }
 
     /**
-     * Each change of a directory that was not synced is there afterwards, or is not.
+     * Simulates a power failure, which keeps or loses each unsynced change of a directory.
      *
      * @param isLost asked once for each such change
      */
@@ -240,19 +240,19 @@ public final class SimulatedDisk {
         });
     }
 
-    /** Another disk with the same contents; what happens to one is not seen on the other. */
+    /** Returns an independent copy of this disk. */
     public SimulatedDisk copy() {
         return new SimulatedDisk(root.copy(new IdentityHashMap<>()));
     }
 
-    /** All that is there and all that would be there after a power failure; equal texts mean equal disks. */
+    /** Describes the current and the durable contents. Equal texts mean equal disks. */
     public String contents() {
         StringBuilder text = new StringBuilder();
         root.describe("", text);
         return text.toString();
     }
 
-    /** Another one while the directory is not mounted, or after it was replaced. */
+    /** The identity changes while the directory is unmounted, and when it is replaced. */
     long identity(Path directory) throws IOException {
         Folder folder = folder(directory);
         return folder.hidden == null ? folder.identity : -folder.identity;
@@ -268,7 +268,7 @@ public final class SimulatedDisk {
         return node == null ? null : Arrays.copyOf(node.contents, Math.min(limit, node.contents.length));
     }
 
-    /** Creates an empty file, and returns what writes its contents. */
+    /** Creates an empty file, and returns a callback that writes its contents. */
     Consumer<byte[]> create(Path file) throws IOException {
         Node node = new Node();
         if (folder(parent(file)).now.putIfAbsent(name(file), node) != null) {

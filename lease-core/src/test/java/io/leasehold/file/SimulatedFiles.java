@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One simulated host's way to a {@link SimulatedDisk}: each operation can be preceded and followed by a pause, and fail. */
+/** One host's access to a {@link SimulatedDisk}. Each operation can fail, and can pause before and after it runs. */
 public final class SimulatedFiles implements FileOperations {
     /** What is done to the disk. */
     public enum Operation {
@@ -25,17 +25,17 @@ public final class SimulatedFiles implements FileOperations {
     /** How an operation ends. */
     public enum Outcome {
         SUCCEEDS,
-        /** Fails, and nothing happened. */
+        /** Fails without an effect. */
         FAILS,
-        /** Fails, and happened. */
+        /** Takes effect, but reports a failure. */
         LOSES_ITS_REPLY,
-        /** Fails, and is still under way. */
+        /** Reports a failure, but may still take effect. */
         LANDS_LATER,
         /** Creates a file with a part of its contents, and fails. */
         IS_TORN
     }
 
-    /** What the host has to expect. */
+    /** The pauses and faults that the host experiences. */
     public interface Conditions {
 
         /** Called before an operation, on its thread; may pause. */
@@ -52,12 +52,12 @@ public final class SimulatedFiles implements FileOperations {
             return new IOException("simulated failure of " + operation + " " + path);
         }
 
-        /** How much of a file of some length is written where its creation is torn. */
+        /** Returns the number of bytes that a torn create writes. */
         default int torn(int length) {
             return length / 2;
         }
 
-        /** What the host sees of the disk; null where that is the disk itself. */
+        /** Returns the host's cached view, or null if the host sees the disk directly. */
         default @Nullable StaleView view() {
             return null;
         }
@@ -179,7 +179,7 @@ public final class SimulatedFiles implements FileOperations {
         conditions.after(operation, path);
     }
 
-    /** Nobody is there any more to be told of a failure. */
+    /** Ignores a failure, because the caller has already returned. */
     private static void land(Action action) {
         try {
             action.run();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What has the name of a file and is none is neither absent nor understood, and keeps no reader waiting. */
+/** A special file in place of an epoch's file never counts as missing or valid, and never blocks a reader. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 class SpecialFilesTest {
     @TempDir

@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one host sees of directories whose listings and contents it keeps in a cache: all as it was at some moment, apart from
- * what the host itself has changed since. Its changes reach the disk at once.
+ * One host's cache of listings and file contents. It shows an earlier moment, plus the host's own changes since then.
+ * Those changes reach the disk at once.
  */
 public final class StaleView {
     private final SimulatedDisk disk;
@@ -23,7 +23,7 @@ public final class StaleView {
         this.disk = disk;
     }
 
-    /** Shows a directory, from now on, as it is now. */
+    /** Freezes the view of a directory at its current contents. */
     public void keep(Path directory) throws IOException {
         Map<String, byte[]> files = new LinkedHashMap<>();
         for (String name : disk.list(directory)) {
@@ -33,12 +33,12 @@ public final class StaleView {
         directories.put(directory, files);
     }
 
-    /** Shows everything as it is. */
+    /** Empties the cache. */
     public void clear() {
         directories.clear();
     }
 
-    /** Whether a directory is shown as it was. */
+    /** Whether the directory is cached. */
     public boolean isStale(Path directory) {
         return directories.containsKey(directory);
     }
@@ -57,7 +57,7 @@ public final class StaleView {
         return contents == null || contents.length <= limit ? contents : Arrays.copyOf(contents, limit);
     }
 
-    /** The host has changed a file itself, or thinks so. */
+    /** Refreshes a file that the host has tried to change. */
     void changed(Path file) {
         Map<String, byte[]> files = directories.get(parent(file));
         if (files == null) {

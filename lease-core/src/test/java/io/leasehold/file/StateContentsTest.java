@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever is in a segment: it is read exactly, or refused by name, and never passed over for an older one. */
+/** A segment is either read exactly or refused by name. An older segment is never used in its place. */
 class StateContentsTest {
     private static final String SEGMENT = "{\"lease\":\"id\",\"holder\":\"a\",\"epoch\":7,\"sequence\":3,"
             + "\"seeded\":true,\"entries\":{\"orders\":\"17\"}}";

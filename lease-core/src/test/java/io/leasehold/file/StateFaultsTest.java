@@ -21,9 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An acknowledged commit is never lost, whatever the file operations of its holder answer. */
+/** An acknowledged commit is never lost, whichever file operations fail. */
 class StateFaultsTest {
-    /** More than an open and two commits have operations. */
+    /** An upper bound for the operations of an open and two commits. */
     private static final int OPERATIONS = 40;
 
     @TempDir
@@ -83,7 +83,7 @@ class StateFaultsTest {
         assertThat(acknowledgedAll).isPositive();
     }
 
-    /** Opens epoch 2, trying again as an election does, and commits the values 2 and 3; false where its segment is torn. */
+    /** Opens epoch 2 with retries, and commits the values 2 and 3. Returns false if its segment is torn. */
     private boolean useState(FaultyFiles holders) {
         try {
             StateSession session = openPatiently(directory.stateStore(holders));

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Operations that fail, and what of them is seen afterwards. */
+/** The effects that failed operations leave behind. */
 class StateWriteOrderTest {
     private static final Path PARENT = Path.of("/shared");
     private static final Path PATH = PARENT.resolve("state");

@@ -20,7 +20,7 @@ import tools.jackson.databind.ObjectMapper;
 
 /** Starts {@link StoreProgram} as a process of its own, from a copy of the code that any user can read. */
 final class StoreProcess {
-    /** What a process said, and whether it went well. */
+    /** The exit status and the output of a process. */
     record Result(int status, String output) {}
 
     private final Path code;
@@ -33,7 +33,7 @@ final class StoreProcess {
         }
     }
 
-    /** Runs the program by a command that comes before it. */
+    /** Runs the program through a wrapper command, such as {@code setpriv}. */
     Result run(List<String> before, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(before);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

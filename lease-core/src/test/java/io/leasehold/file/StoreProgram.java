@@ -11,11 +11,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 
-/** Uses a lease and its state once, as another user or with another umask than the tests; prints what came of it. */
+/** Uses a lease and its state once, and prints the result. Tests run it as another user or with another umask. */
 final class StoreProgram {
     private StoreProgram() {}
 
-    /** The directory of the lease, in which the one of the state is, and whether their group may use them. */
+    /** The arguments are the lease's directory, which contains that of the state, and the option for group access. */
     public static void main(String[] arguments) throws Exception {
         Path path = Path.of(arguments[0]);
         FileStores.Options options = new FileStores.Options(true, Boolean.parseBoolean(arguments[1]));

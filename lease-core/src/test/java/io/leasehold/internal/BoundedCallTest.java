@@ -86,7 +86,7 @@ class BoundedCallTest {
         assertThat(givenUp.getCount()).isOne();
     }
 
-    /** More calls at once than threads can be left of others, so that some are begun for these. */
+    /** Runs more concurrent calls than there can be idle workers, so that new threads start. */
     @Test
     void whatACallerHasInItsThreadIsNotHandedOn() throws Exception {
         InheritableThreadLocal<String> tenant = new InheritableThreadLocal<>();

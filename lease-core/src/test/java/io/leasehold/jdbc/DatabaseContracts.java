@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** What every store promises, held by a database. */
+/** Runs the store contracts on a database. */
 abstract class DatabaseContracts {
     private static final int ROUNDS = 25;
 

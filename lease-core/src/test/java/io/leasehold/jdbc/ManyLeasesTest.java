@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The leases of one process share a connection, and none suffers from what another one does. */
+/** The leases of one process share a connection without disturbing each other. */
 class ManyLeasesTest {
     private static final int LEASES = 100;
     private static final Duration LIMIT = Duration.ofSeconds(5);
@@ -117,7 +117,7 @@ class ManyLeasesTest {
         }
     }
 
-    /** H2 ends no transaction by itself, so whoever comes next has to. */
+    /** H2 has no idle timeout, so the successor has to abort the transaction. */
     @Test
     void aLeaderThatIsFrozenBeforeItsCommitDoesNotKeepItsSuccessorOut() throws Exception {
         StateStore states = stores.state(name);

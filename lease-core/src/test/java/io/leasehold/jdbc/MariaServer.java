@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** A MariaDB on a free port, until the process ends; with the server's own defaults, latin1 among them. */
+/** A MariaDB on a free port, which runs until the JVM ends. It has the server's defaults, including latin1. */
 public final class MariaServer {
     private static final String INSTALL = "/usr/bin/mariadb-install-db";
     private static final String SERVER = "/usr/sbin/mariadbd";
@@ -99,7 +99,7 @@ public final class MariaServer {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile());
-        // A server that starts deletes the temporary tables of all others that have the same directory for them.
+        // A starting server deletes the temporary tables of all servers that share its TMPDIR.
         builder.environment().put("TMPDIR", directory.toString());
         return builder.start();
     }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** When a call to a database ends that the driver does not end. */
+/** A call to a database ends in time even if the driver hangs. */
 class SessionExecutorTest {
     private static final SessionExecutor.Work<Boolean> STATEMENT = session -> session.execute("select 1");
 

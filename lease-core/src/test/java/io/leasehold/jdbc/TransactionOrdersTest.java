@@ -25,14 +25,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Every order in which two transactions of a leader, a commit of its own and its successor can come. A transaction leaves its
- * row exactly if it leaves its entry in the state, and none that ends after the successor has opened the state leaves either.
+ * Tries every order of a leader's two transactions, its plain commit, and a takeover. A transaction stores either both
+ * its row and its entry in the state, or neither. It stores neither if it ends after the successor has opened the
+ * state.
  */
 class TransactionOrdersTest {
     private static final Duration LIMIT = Duration.ofSeconds(10);
     private static final HikariDataSource POOL = TestDatabase.H2_MEMORY.pool();
 
-    /** What one of the four does next. */
+    /** A step of a transaction, the leader or the successor. */
     private enum Step {
         FIRST_BEGINS,
         FIRST_JOINS,
@@ -43,7 +44,7 @@ class TransactionOrdersTest {
         LEADER_COMMITS,
         SUCCESSOR_OPENS;
 
-        /** The step that has to come before. */
+        /** Whether the step that has to precede this one is done. */
         boolean mayFollow(Set<Step> done) {
             return switch (this) {
                 case FIRST_JOINS -> done.contains(FIRST_BEGINS);

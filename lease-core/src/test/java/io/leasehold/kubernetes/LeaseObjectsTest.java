@@ -31,7 +31,7 @@ class LeaseObjectsTest {
     private static final ZonedDateTime RENEWED = ZonedDateTime.of(2026, 1, 1, 0, 0, 10, 123_456_000, ZoneOffset.UTC);
     private static final LeaseRecord OURS = renewed(claim("host-1-4711-9f3c2a", 5));
 
-    /** What may be missing of a spec. */
+    /** The fields that a spec can lack. */
     enum Field {
         HOLDER,
         TRANSITIONS,
@@ -69,7 +69,7 @@ class LeaseObjectsTest {
         return new LeaseBuilder(empty()).withSpec(spec).build();
     }
 
-    /** The lease as another election writes it, which keeps what it does not know. */
+    /** Replaces the spec and keeps the annotation, as another library does. */
     private static Lease rewritten(Lease lease, LeaseSpec spec) {
         return new LeaseBuilder(lease).withSpec(spec).build();
     }

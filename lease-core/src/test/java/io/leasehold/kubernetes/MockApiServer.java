@@ -30,16 +30,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * fabric8's API server for tests, over HTTP, with faults on request. It keeps objects, refuses a create of what exists and
- * an update whose resourceVersion is old, one request at a time, and serves watches.
+ * fabric8's mock API server over HTTP, with injected faults. It handles one request at a time, stores objects and
+ * serves watches. It refuses to create an existing object, and to update with an old resource version.
  *
- * <p>It does not enforce, and a real API server does: authentication and roles; validation of names, of the spec (a
- * duration above 0, an int32) and of a ConfigMap's size; the existence of a namespace; that a PUT with the uid of an object
- * that was deleted is refused, and one without creates it anew; rate limits; admission. What the stores send and what they
- * make of each such answer is tested with the answers themselves.
+ * <p>Unlike a real server, it has no authentication, roles, rate limits or admission. It doesn't validate names,
+ * namespaces, the spec or a ConfigMap's size. It also lacks the rule that a PUT of a deleted object fails with the uid,
+ * and recreates the object without it. Tests of these cases inject a real server's response.
  */
 public final class MockApiServer implements AutoCloseable {
-    /** What was asked. */
+    /** A recorded request. */
     record Request(String method, String path, String body, RecordedRequest original) {
         /** The same request with another body. */
         Request withBody(String other) {
@@ -64,12 +63,12 @@ public final class MockApiServer implements AutoCloseable {
         }
     }
 
-    /** What answers as usual. */
+    /** The server's normal handling of a request. */
     interface Usual {
         MockResponse answer(Request request);
     }
 
-    /** What is done with a request in place of the usual; must not wait. */
+    /** Replaces the normal handling of a request. It must not block. */
     interface Fault {
         MockResponse answer(Request request, Usual usual);
     }
@@ -79,7 +78,7 @@ public final class MockApiServer implements AutoCloseable {
     /** Long enough for a machine that is busy with other tests. */
     static final KubernetesStores.Options PATIENT = new KubernetesStores.Options(null, Duration.ofSeconds(10));
 
-    /** Held here, or its level would be forgotten with it: it tells of every request. */
+    /** This logger logs every request. The reference keeps its level from being lost to garbage collection. */
     private static final Logger REQUEST_LOG = Logger.getLogger(MockWebServer.class.getName());
 
     private static final AtomicInteger NAMES = new AtomicInteger();
@@ -160,7 +159,7 @@ public final class MockApiServer implements AutoCloseable {
         return patient().state(lease);
     }
 
-    /** One client for all stores that no test wants to have another. */
+    /** Returns the stores that tests share unless they need their own client. */
     private KubernetesStores patient() {
         if (patient == null) {
             patient = KubernetesStores.of(client, PATIENT);
@@ -174,7 +173,7 @@ public final class MockApiServer implements AutoCloseable {
         return made;
     }
 
-    /** Somebody writes a text in place of the record of a lease. */
+    /** Replaces a lease's record with the given text. */
     public void garble(String lease, String contents) {
         client.leases().withName(lease).edit(found -> {
             found.getMetadata().getAnnotations().put(LeaseObjects.ANNOTATION, contents);
@@ -182,7 +181,7 @@ public final class MockApiServer implements AutoCloseable {
         });
     }
 
-    /** From now on, what concerns it is answered like this. */
+    /** Applies a fault to all later requests that match. */
     void fault(Predicate<Request> concerns, Fault fault) {
         rules.add(new Rule(concerns, fault));
     }
@@ -200,7 +199,7 @@ public final class MockApiServer implements AutoCloseable {
                         + ",\"message\":\"" + message + "\"}");
     }
 
-    /** Done, and answered too late. */
+    /** Executes the request, but delays the response. */
     static Fault slow(Duration delay) {
         return (request, usual) -> usual.answer(request).setBodyDelay(delay);
     }
@@ -212,7 +211,7 @@ public final class MockApiServer implements AutoCloseable {
                 .toList();
     }
 
-    /** How many of them were about the objects of a lease; those of other tests may still come. */
+    /** Counts only the requests for one lease, because those of other tests may still arrive. */
     long requestsAbout(String lease) {
         return requests.stream().filter(request -> request.isAbout(lease)).count();
     }

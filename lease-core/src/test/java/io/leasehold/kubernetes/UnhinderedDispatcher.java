@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps fabric8's API server for tests answering. On hearing of a watch's end, that server waits for what it still sends there,
- * on the one thread that serves everybody: requests that come meanwhile fail, and it can't be closed. So it hears of the end
- * when it closes; until then it sends in vain.
+ * Keeps fabric8's mock server responsive. When a watch ends, the server waits for the watch's pending events on its
+ * only thread. Other requests fail meanwhile, and the server can't be closed. This dispatcher therefore reports the end
+ * of a watch only when the server closes.
  */
 public final class UnhinderedDispatcher extends Dispatcher {
-    /** The code of a WebSocket whose end leaves (RFC 6455, section 7.4.1). */
+    /** The WebSocket close code "going away" (RFC 6455, section 7.4.1). */
     private static final int GOING_AWAY = 1001;
 
     private final Dispatcher answers;

@@ -11,15 +11,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the one conditional write of a lease on a server promises. Each back end runs it. */
+/** The contract of a lease's conditional write. Each back end on a server runs it. */
 public abstract class ConditionalLeaseContract {
     private static final LeaseRecord THERE = new LeaseRecord("a", "claim", 7, 3, TTL, EXPIRES_AT, false);
     private static final LeaseRecord NEXT = claim("b", 8);
 
-    /** Another process's handle on the one lease of a test, which nobody has held before. */
+    /** Opens the test's lease as another process would. The lease is new when the test begins. */
     protected abstract ConditionalLeaseStore newHandle() throws Exception;
 
-    /** Each differs from what is there in one part. */
+    /** Records that each differ from the stored one in one field. */
     static Stream<LeaseRecord> others() {
         return Stream.of(
                 new LeaseRecord("c", "claim", 7, 3, TTL, EXPIRES_AT, false),
@@ -51,7 +51,7 @@ public abstract class ConditionalLeaseContract {
         requireRefused(store, expected);
     }
 
-    /** By a process whose last look showed what it expects, by one that has looked since, and by one that never did. */
+    /** The write must be refused whether the store's last read is outdated, current or missing. */
     private void requireRefused(ConditionalLeaseStore store, LeaseSnapshot expected) throws Exception {
         assertThat(store.write(expected, NEXT)).isNull();
         assertThat(store.read().record()).isEqualTo(THERE);

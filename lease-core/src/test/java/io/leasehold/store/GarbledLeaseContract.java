@@ -9,15 +9,15 @@ import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a lease store promises whose contents can be damaged from outside. Each such back end runs it. */
+/** The contract of a lease store whose contents can be damaged from outside. Each such back end runs it. */
 public abstract class GarbledLeaseContract {
     private LeaseStore store;
     private LeaseRecord held;
 
-    /** A handle on the one lease of a test, which nobody has held before. */
+    /** Opens the test's lease, which is new when the test begins. */
     protected abstract LeaseStore newHandle() throws Exception;
 
-    /** Replaces the contents of an epoch, not its number, by some text that is no record. */
+    /** Replaces an epoch's contents with a text that isn't a record. The epoch's number stays. */
     protected abstract void garble(long epoch, String contents) throws Exception;
 
     @BeforeEach

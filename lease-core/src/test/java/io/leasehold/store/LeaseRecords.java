@@ -10,7 +10,7 @@ public final class LeaseRecords {
 
     private LeaseRecords() {}
 
-    /** The record that claims an epoch; no other holder's claim is like it. */
+    /** Returns a claim of the epoch that differs from the claims of all other holders. */
     public static LeaseRecord claim(String holder, long epoch) {
         return new LeaseRecord(
                 holder,
@@ -30,7 +30,7 @@ public final class LeaseRecords {
         return record.renewed(record.sequence() + 1, TTL, record.expiresAt().plusSeconds(5));
     }
 
-    /** The record that gives the term up. */
+    /** Returns the record that releases the term. */
     public static LeaseRecord released(LeaseRecord record) {
         return record.released(record.sequence() + 1);
     }

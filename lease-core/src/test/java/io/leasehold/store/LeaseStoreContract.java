@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What every lease store promises to one contender after another. Each back end runs it. */
+/** The contract of a lease store for contenders that act one after another. Each back end runs it. */
 public abstract class LeaseStoreContract {
     private LeaseStore a;
     private LeaseStore b;
 
-    /** Another process's handle on the one lease of a test, which nobody has held before. */
+    /** Opens the test's lease as another process would. The lease is new when the test begins. */
     protected abstract LeaseStore newHandle() throws Exception;
 
     /** The highest epoch that the store can hold. */

@@ -14,16 +14,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What every lease store promises to contenders that act at the same time. Each back end runs it. */
+/** The contract of a lease store for concurrent contenders. Each back end runs it. */
 public abstract class LeaseStoreRaceContract {
     private static final int CONTENDERS = 4;
 
     private final Race race = new Race();
 
-    /** Another process's handle on the one lease of a test, which nobody has held before. */
+    /** Opens the test's lease as another process would. The lease is new when the test begins. */
     protected abstract LeaseStore newHandle() throws Exception;
 
-    /** How often contenders race; fewer where a store is slow. */
+    /** The number of races. Return a lower one for a slow store. */
     protected int rounds() {
         return 200;
     }

@@ -2,7 +2,7 @@ package io.leasehold.store;
 
 import org.jspecify.annotations.Nullable;
 
-/** One conditional write of a store on its own, without what is made of its outcome. */
+/** Gives tests access to a store's conditional write, without the retries of {@code replace}. */
 public final class LeaseWrites {
     private LeaseWrites() {}
 

@@ -12,7 +12,7 @@ import java.util.OptionalInt;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a store promises for the member leases {@code <name>-0}, {@code <name>-1} and so on. */
+/** The contract of a store for the member leases {@code <name>-0}, {@code <name>-1} and so on. */
 public abstract class MemberLeasesContract {
     private final List<LeaseStore> members = new ArrayList<>();
 

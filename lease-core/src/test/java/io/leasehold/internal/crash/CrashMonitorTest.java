@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/** Who waits for a leader that has crashed, and who need not. */
+/** When a standby has to wait for the ttl of a crashed leader, and when it may take over early. */
 class CrashMonitorTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration TTL = Duration.ofSeconds(30);

@@ -81,7 +81,7 @@ class LeaderMarkerTest {
             return new Contender("process-" + pid, settings, store, null, clock, workers, detectors);
         }
 
-        /** Returns it after its first poll. No tick has run, so no check on a worker has either. */
+        /** Starts a contender and runs its first poll. No check has run on a worker yet. */
         Contender start(int pid) throws IOException {
             Contender started = create(pid);
             long unused = started.election.step();

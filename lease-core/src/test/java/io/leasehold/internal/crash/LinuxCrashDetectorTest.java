@@ -15,7 +15,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a process of this host has certainly ended: by a copy of what Linux shows, and by real processes. */
+/** Detects the end of a process on this host, with a fake {@code /proc} and with real processes. */
 class LinuxCrashDetectorTest {
     private static final Path PROC = Path.of("/proc");
     private static final String BOOT = "0d5e7a4e-5b0e-4c3c-9f0e-2f6d3f6f2a11";
