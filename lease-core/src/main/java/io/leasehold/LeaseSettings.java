@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param drainTimeout how long before the deadline the work begins to stop if no renewal is confirmed. With zero, it
  *     begins to stop at the deadline
  * @param retryDelay the pause before a failed read or write is retried
- * @param maxClockSkew the largest difference between the wall clocks of two processes. It applies only when a starting
+ * @param maxClockSkew the largest difference between the wall clocks of two processes. It matters only when a starting
  *     process finds a lease that has already expired
  * @param stepDownTimeout how long a leader keeps renewing while it waits for its work to stop; at least the drain
  *     timeout

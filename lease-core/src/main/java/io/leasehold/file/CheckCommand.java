@@ -125,7 +125,8 @@ final class CheckCommand {
         if (marker == null) {
             check.requireEmpty(names, "the marker from a backup");
         } else if (!KIND.matcher(new String(marker, StandardCharsets.UTF_8)).find()) {
-            throw new WrongDirectoryException(markerFile + " is damaged", "Restore it, or use an empty directory.", null);
+            throw new WrongDirectoryException(
+                    markerFile + " is damaged", "Restore it, or use an empty directory.", null);
         }
         Optional<String> newest = names.stream()
                 .filter(TermNames::isTerm)

@@ -196,8 +196,8 @@ final class EpochDirectory {
     /**
      * Returns the id in the directory marker, or null if the marker or the directory is missing.
      *
-     * @throws WrongDirectoryException if the marker is damaged or names another kind or lease, or if a symbolic link now leads
-     *     to a copy of the directory
+     * @throws WrongDirectoryException if the marker is damaged or names another kind or lease, or if a symbolic link
+     *     now leads to a copy of the directory
      */
     @Nullable
     String markerId() throws IOException {

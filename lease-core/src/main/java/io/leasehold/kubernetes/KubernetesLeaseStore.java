@@ -168,7 +168,8 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     private Cached parse(Lease lease) {
         LeaseObjects.Reading reading = LeaseObjects.read(lease);
         String contents = LeaseObjects.contents(lease, api.serialization());
-        return new Cached(new LeaseSnapshot(location, reading.epoch(), contents, reading.record(), reading.ttl()), lease);
+        return new Cached(
+                new LeaseSnapshot(location, reading.epoch(), contents, reading.record(), reading.ttl()), lease);
     }
 
     /**

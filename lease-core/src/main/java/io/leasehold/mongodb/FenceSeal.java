@@ -145,7 +145,8 @@ final class FenceSeal {
         } catch (MongoCalls.Timeout e) {
             throw new MongoCalls.Failure("An open transaction of a former leader probably locks one, until"
                     + " transactionLifetimeLimitSeconds have passed. "
-                    + Objects.requireNonNullElse(abortFailure, "A leader can abort it only if both log in as the same user.")
+                    + Objects.requireNonNullElse(
+                            abortFailure, "A leader can abort it only if both log in as the same user.")
                     + " " + e.getMessage());
         }
     }

@@ -58,7 +58,7 @@ final class FileMutants {
                                 "file/FileStateStore.java",
                                 "session.seed();",
                                 "byte[] seeded = session.segment(entries); directory.replaceDurably(epoch, seeded);"
-+ " session.written.add(Session.checksum(seeded));")),
+                                        + " session.written.add(Session.checksum(seeded));")),
                 Mutant.simulated(
                         "A_COMMIT_LISTS_BEFORE_ITS_WRITE",
                         Rule.COMMITS_ARE_KEPT,

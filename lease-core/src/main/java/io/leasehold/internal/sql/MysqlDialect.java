@@ -121,12 +121,15 @@ class MysqlDialect extends Dialect {
     @Override
     public void setIdleLimit(Connection transaction, Duration limit) throws SQLException {
         long seconds = Math.max(1, limit.toSeconds());
-        setIdleTimeouts(transaction, name -> backupVariable(name) + " = " + originalValue(name) + ", " + name + " = " + seconds);
+        setIdleTimeouts(
+                transaction,
+                name -> backupVariable(name) + " = " + originalValue(name) + ", " + name + " = " + seconds);
     }
 
     @Override
     public void clearIdleLimit(Connection connection) throws SQLException {
-        setIdleTimeouts(connection, name -> name + " = " + originalValue(name) + ", " + backupVariable(name) + " = null");
+        setIdleTimeouts(
+                connection, name -> name + " = " + originalValue(name) + ", " + backupVariable(name) + " = null");
     }
 
     private void setIdleTimeouts(Connection connection, UnaryOperator<String> change) throws SQLException {
