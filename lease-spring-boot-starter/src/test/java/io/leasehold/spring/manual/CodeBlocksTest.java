@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -60,6 +61,15 @@ class CodeBlocksTest {
         assertThat(isTested(block.code(), TEST_SOURCES))
                 .as("The block is in a source file in src/test or src/proof, and a test uses that class")
                 .isTrue();
+    }
+
+    @Test
+    void aJavaBlockOfTheReadmeHasAllImportsOfItsSource() {
+        assertThat(Manual.readme().blocks().filter(block -> block.language().equals("java")))
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(
+                                sourcesOf(block.code(), TEST_SOURCES).map(source -> imports(source.text())))
+                        .contains(imports(block.code())));
     }
 
     @Test
@@ -161,15 +171,20 @@ class CodeBlocksTest {
         return block.code().startsWith("apiVersion:");
     }
 
-    /** Ignores whitespace, and imports that the block omits. */
     private static boolean isTested(String block, List<Page> sources) {
+        return sourcesOf(block, sources).anyMatch(source -> isUsedByATest(source, sources, new HashSet<>()));
+    }
+
+    /** The sources that contain the block. Ignores whitespace, and imports that the block omits. */
+    private static Stream<Page> sourcesOf(String block, List<Page> sources) {
         String code = StringUtils.trimAllWhitespace(IMPORT.matcher(block).replaceAll(""));
         return sources.stream()
                 .filter(source -> StringUtils.trimAllWhitespace(source.text()).contains(code))
-                .filter(source -> IMPORT.matcher(block)
-                        .results()
-                        .allMatch(line -> source.text().contains(line.group())))
-                .anyMatch(source -> isUsedByATest(source, sources, new HashSet<>()));
+                .filter(source -> imports(source.text()).containsAll(imports(block)));
+    }
+
+    private static List<String> imports(String code) {
+        return IMPORT.matcher(code).results().map(MatchResult::group).toList();
     }
 
     /** Whether the class is a test, or a test refers to it directly or through other classes. */

@@ -7,10 +7,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The manual names releases by their commits. A new user doesn't know these names, so messages don't use them. */
+/** Releases are named by their commits. A new user doesn't know these names, so only pages on upgrades use them. */
 class CommitHashesTest {
     private static final Pattern HASH = Pattern.compile("\\b(?=\\d*[a-f])(?=[a-f]*\\d)[0-9a-f]{7,40}\\b");
     private static final Pattern COMMENT_OR_COLOR = Pattern.compile("^\\s*(/\\*|\\*|//).*|#\\p{XDigit}{8}\\b");
+    private static final Pattern LINK_TARGET_OR_HOLDER_ID = Pattern.compile("]\\([^)]*\\)|-\\d+-\\p{XDigit}{12}\\b");
 
     @Test
     void onlyStoredBytesContainACommitHash() {
@@ -22,6 +23,22 @@ class CommitHashesTest {
                 .singleElement()
                 .asString()
                 .contains("String SEAL_TEXT");
+    }
+
+    @Test
+    void onlyTheUpgradePagesAndTheChangelogShowACommitHash() {
+        assertThat(Manual.pages().stream()
+                        .filter(page -> showsHash(page.text()))
+                        .map(Page::path))
+                .containsExactlyInAnyOrder(
+                        Manual.ROOT.resolve(".github/CHANGELOG.md"),
+                        Manual.ROOT.resolve("lease-core/docs/upgrading.md"),
+                        Manual.ROOT.resolve("lease-spring-boot-starter/docs/upgrading.md"));
+    }
+
+    private static boolean showsHash(String markdown) {
+        return HASH.matcher(LINK_TARGET_OR_HOLDER_ID.matcher(markdown).replaceAll(" "))
+                .find();
     }
 
     private static boolean hasHash(String line) {
