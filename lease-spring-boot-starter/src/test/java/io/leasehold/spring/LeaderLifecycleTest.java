@@ -4,18 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.support.FakeContainer;
+import io.leasehold.spring.support.Renewals;
+import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -42,17 +43,11 @@ import org.springframework.jms.config.SimpleJmsListenerEndpoint;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 
 @ExtendWith(OutputCaptureExtension.class)
-public class LeaderLifecycleTest {
-    public static final LeaseSettings SETTINGS = LeaseSettings.builder("orders")
-            .ttl(Duration.ofHours(1))
-            .renewInterval(Duration.ofMillis(150))
-            .drainTimeout(Duration.ofMillis(700))
-            .build();
-
+class LeaderLifecycleTest {
     private final TestClock clock = TestClock.running();
     private final LeaseStore store = MemoryStores.lease();
     private final FakeContainer container = new FakeContainer("container");
-    private final LeaderLease other = new LeaderLease(SETTINGS, store, null);
+    private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
 
     @AfterEach
     void closeOther() {

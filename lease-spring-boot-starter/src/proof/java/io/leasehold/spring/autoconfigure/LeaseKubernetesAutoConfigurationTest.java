@@ -18,7 +18,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.faults.Ports;
 import io.leasehold.kubernetes.UnhinderedDispatcher;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;

@@ -3,7 +3,7 @@ package io.leasehold.spring.compatibility;
 import io.leasehold.LeaderLease;
 import io.leasehold.Release;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.job.ManualScheduler;
+import io.leasehold.spring.support.ManualScheduler;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;

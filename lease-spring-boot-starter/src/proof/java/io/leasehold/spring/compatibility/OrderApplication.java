@@ -10,7 +10,7 @@ import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.ScheduledTime;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.internal.job.ManualScheduler;
+import io.leasehold.spring.support.ManualScheduler;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

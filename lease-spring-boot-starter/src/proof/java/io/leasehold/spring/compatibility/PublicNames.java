@@ -3,7 +3,7 @@ package io.leasehold.spring.compatibility;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.internal.job.ManualScheduler;
+import io.leasehold.spring.support.ManualScheduler;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.jayway.jsonpath.JsonPath;
-import io.leasehold.spring.PubSubServer;
-import io.leasehold.spring.RabbitNode;
+import io.leasehold.spring.support.PubSubServer;
+import io.leasehold.spring.support.RabbitNode;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -2,7 +2,7 @@ package io.leasehold.spring.metrics;
 
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.mongodb.MongoReplicaSet;
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import org.junit.jupiter.api.Test;
 
 /** The gauges of unverified renewals, in an application with Spring Boot's MongoDB client and its metrics. */

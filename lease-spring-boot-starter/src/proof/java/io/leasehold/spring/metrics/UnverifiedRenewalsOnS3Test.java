@@ -2,7 +2,7 @@ package io.leasehold.spring.metrics;
 
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.s3.SeaweedServer;
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.s3.S3Client;

@@ -8,7 +8,7 @@ import io.leasehold.faults.FaultProxy;
 import io.leasehold.jdbc.PostgresServer;
 import io.leasehold.kubernetes.MockApiServer;
 import io.leasehold.redis.RedisServer;
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import java.net.URI;
 import java.sql.Connection;
 import java.sql.DriverManager;

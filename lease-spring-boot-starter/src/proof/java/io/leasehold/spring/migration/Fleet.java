@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
-import io.leasehold.spring.PatientStores;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.PatientStores;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import io.leasehold.state.LeaderState;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;

@@ -1,8 +1,8 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.jdbc.PostgresServer;
-import io.leasehold.spring.BootModules;
 import io.leasehold.spring.manual.NumberFeed;
+import io.leasehold.spring.support.BootModules;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;

@@ -3,7 +3,7 @@ package io.leasehold.spring.transaction;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.mongodb.MongoReplicaSet;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.core.ConditionFactory;

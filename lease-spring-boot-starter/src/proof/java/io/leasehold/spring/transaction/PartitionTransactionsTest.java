@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.partition.Partition;
-import io.leasehold.spring.PartitionedApplication;
-import io.leasehold.spring.PartitionedApplication.Work;
+import io.leasehold.spring.support.PartitionedApplication;
+import io.leasehold.spring.support.PartitionedApplication.Work;
 import io.leasehold.state.StateFenceException;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.leasehold.spring.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.jdbc.PostgresServer;
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

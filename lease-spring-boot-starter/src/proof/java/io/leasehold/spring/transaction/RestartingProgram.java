@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.Replica;
+import io.leasehold.spring.support.Replica;
 import java.util.List;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.WebApplicationType;

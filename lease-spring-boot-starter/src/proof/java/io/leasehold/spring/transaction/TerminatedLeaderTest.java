@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.jdbc.PostgresServer;
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

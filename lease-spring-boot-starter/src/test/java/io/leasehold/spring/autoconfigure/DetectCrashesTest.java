@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore.CrashDetector;
 import java.nio.file.Files;
 import java.nio.file.Path;

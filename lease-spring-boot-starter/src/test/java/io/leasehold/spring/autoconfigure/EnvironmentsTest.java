@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.Poller;
+import io.leasehold.spring.support.Poller;
 import io.leasehold.state.LeaderState;
 import java.net.URL;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.jdbc.JdbcStores;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;

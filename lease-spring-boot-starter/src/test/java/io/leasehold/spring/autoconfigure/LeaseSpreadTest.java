@@ -7,7 +7,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseInstances;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

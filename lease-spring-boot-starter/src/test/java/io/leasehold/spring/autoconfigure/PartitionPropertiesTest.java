@@ -3,9 +3,9 @@ package io.leasehold.spring.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.spring.PartitionedApplication;
-import io.leasehold.spring.PartitionedApplication.Work;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.PartitionedApplication;
+import io.leasehold.spring.support.PartitionedApplication.Work;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -11,7 +11,7 @@ import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;

@@ -10,7 +10,7 @@ import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.reso
 import com.google.cloud.spring.pubsub.core.subscriber.PubSubSubscriberOperations;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubMessageSource;
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.lettuce.core.RedisClient;
 import jakarta.jms.ConnectionFactory;
 import java.io.IOException;

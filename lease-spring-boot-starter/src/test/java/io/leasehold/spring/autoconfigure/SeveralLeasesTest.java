@@ -9,7 +9,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
-import io.leasehold.spring.Poller;
+import io.leasehold.spring.support.Poller;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;

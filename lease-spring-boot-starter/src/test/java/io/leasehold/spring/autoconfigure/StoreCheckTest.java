@@ -7,7 +7,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.file.FileStores;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecord;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.LeaderLifecycleTest;
+import io.leasehold.spring.support.Replica;
 import io.leasehold.state.Transactions;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -14,8 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LeaderContextTest {
-    private final LeaderLease lease =
-            new LeaderLease(LeaderLifecycleTest.SETTINGS, MemoryStores.lease(), MemoryStores.state());
+    private final LeaderLease lease = new LeaderLease(Replica.SETTINGS, MemoryStores.lease(), MemoryStores.state());
     private Lease term;
 
     @BeforeEach

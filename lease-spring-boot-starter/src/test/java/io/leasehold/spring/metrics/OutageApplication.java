@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.TestClock;
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.PartitionedApplication.Work;
+import io.leasehold.spring.support.PartitionedApplication.Work;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.leasehold.spring.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.spring.BootModules;
+import io.leasehold.spring.support.BootModules;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

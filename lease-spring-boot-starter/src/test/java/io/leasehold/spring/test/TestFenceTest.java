@@ -9,7 +9,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import java.nio.file.Path;
 import java.util.List;

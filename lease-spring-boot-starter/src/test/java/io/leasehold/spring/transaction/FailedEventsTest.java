@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
-import io.leasehold.spring.FakeStream;
 import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.support.FakeStream;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.leasehold.spring.transaction;
 import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.spring.StarterAutoConfigurations;
 import io.leasehold.spring.autoconfigure.CheckOutput;
 import io.leasehold.spring.internal.TestSlice;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;

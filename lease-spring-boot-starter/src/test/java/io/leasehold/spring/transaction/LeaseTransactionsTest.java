@@ -14,7 +14,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenersStatus.Stage;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStore;
@@ -499,7 +499,7 @@ class LeaseTransactionsTest {
     static class Listening {
         @Bean
         ListenerSource listeners() {
-            ListenerContainer container = new ListenerContainer("feed", new io.leasehold.spring.Poller());
+            ListenerContainer container = new ListenerContainer("feed", new io.leasehold.spring.support.Poller());
             return () -> Stream.of(container);
         }
     }

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenersStatus.Stage;
-import io.leasehold.spring.StarterAutoConfigurations;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import java.util.List;

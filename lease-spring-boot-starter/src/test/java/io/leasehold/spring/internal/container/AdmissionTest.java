@@ -12,11 +12,11 @@ import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
-import io.leasehold.spring.LeaderLifecycleTest;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.Admission.Caller;
+import io.leasehold.spring.support.FakeContainer;
+import io.leasehold.spring.support.Replica;
 import io.leasehold.state.StateFenceException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.springframework.context.support.GenericApplicationContext;
 
 /** Work is let in only between the begin of a term's work and the moment when all of it has been seen to end. */
 class AdmissionTest {
-    private final LeaderLease lease = new LeaderLease(LeaderLifecycleTest.SETTINGS, MemoryStores.lease(), null);
+    private final LeaderLease lease = new LeaderLease(Replica.SETTINGS, MemoryStores.lease(), null);
     private final GenericApplicationContext context = new GenericApplicationContext();
     private final ContainerGroup listeners =
             new ContainerGroup(lease, 1, TestClock.running().runtime(Runnable::run));

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.TestClock;
-import io.leasehold.spring.FakeContainer;
 import io.leasehold.spring.Internals;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.support.FakeContainer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;

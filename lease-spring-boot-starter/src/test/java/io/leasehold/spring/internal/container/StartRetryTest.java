@@ -6,11 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.SurrenderReason;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.FakeContainer;
-import io.leasehold.spring.LeaderLifecycleTest;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenersStatus.Stage;
-import io.leasehold.spring.Replica;
+import io.leasehold.spring.support.FakeContainer;
+import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.util.Collections;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -54,7 +53,7 @@ class StartRetryTest {
 
     @Test
     void afterTheLastAttemptNothingRunsAndAnotherReplicaCanTry() {
-        LeaderLease other = new LeaderLease(LeaderLifecycleTest.SETTINGS, store, null);
+        LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
         try (Replica replica = Replica.start(store, Replica::restingAfterAnOffer, sound, broken)) {
             await().until(() -> !replica.events().published().isEmpty());
             other.start();

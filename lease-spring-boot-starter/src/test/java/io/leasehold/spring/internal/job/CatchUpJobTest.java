@@ -8,6 +8,7 @@ import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import java.io.IOException;

@@ -10,6 +10,7 @@ import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.internal.job.CatchUpJobTest.Nightly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.support.ManualScheduler;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;

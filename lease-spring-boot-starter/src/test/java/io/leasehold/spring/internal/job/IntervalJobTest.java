@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.support.ManualScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

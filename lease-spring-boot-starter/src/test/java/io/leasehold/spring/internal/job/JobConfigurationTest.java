@@ -11,6 +11,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Clock;
 import java.time.Instant;

@@ -8,6 +8,7 @@ import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.state.LeaderState;
 import java.time.Duration;
 import java.time.Instant;

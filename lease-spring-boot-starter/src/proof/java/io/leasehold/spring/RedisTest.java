@@ -1,8 +1,0 @@
-package io.leasehold.spring;
-
-class RedisTest extends ListenerContract {
-
-    RedisTest() {
-        super(new RedisTechnology());
-    }
-}

@@ -1,0 +1,216 @@
+package io.leasehold.spring.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.HookedLeaseStore;
+import io.leasehold.LeaderLease;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.support.PubSubServer;
+import io.leasehold.spring.support.Replica;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.Lifecycle;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.util.StringUtils;
+
+/** Which fetched messages a stop gives back, with the real client against {@link PubSubServer}. */
+@NullMarked
+@ExtendWith(OutputCaptureExtension.class)
+class PubSubGiveBackTest {
+    private static final String PREFETCH =
+            "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count";
+    private static final int THREADS = 4;
+    private static final int BACKLOG = 100;
+
+    @AutoClose
+    private final PubSubServer server = new PubSubServer();
+
+    private final HookedLeaseStore store = new HookedLeaseStore(MemoryStores.lease());
+
+    @AutoClose
+    private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
+
+    @ParameterizedTest
+    @CsvSource({"ROLE, false", "SERVICE_ACTIVATOR, true", "BINDING_NAME, false", "RECIPE, false"})
+    void underADeadLetterPolicyOnlyAFirstDeliveryIsGivenBack(PubSubSetUp setUp, boolean shutdown) {
+        giveBackOnce(setUp);
+        try (MessagingInstance second = receiveTheRest(setUp)) {
+            if (shutdown) {
+                second.closeAfterTheRunningMessages();
+            } else {
+                stepDown(second);
+            }
+
+            assertThat(second.work().stored).hasSize(BACKLOG - THREADS);
+            assertThat(server.acknowledged()).hasSize(BACKLOG);
+            assertThat(server.mostAttempts()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void whatAStopCannotFinishInTimeIsGivenBackWithAWarning(CapturedOutput output) {
+        giveBackOnce(PubSubSetUp.BEAN_NAME, PREFETCH + "=200");
+        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME, PREFETCH + "=200")) {
+            assertThat(output).doesNotContain(PREFETCH);
+            second.work().beforeStoring = () -> second.clock().advance(Duration.ofSeconds(5));
+
+            stepDown(second);
+
+            assertThat(second.work().stored).hasSizeBetween(THREADS + 1, 4 * THREADS);
+            assertThat(server.acknowledged()).hasSize(BACKLOG - server.waiting());
+            assertThat(output).containsOnlyOnce(PREFETCH + " is 200").contains("within 20 s");
+        }
+    }
+
+    /** The running messages need the drain timeout to finish before the term does. */
+    @Test
+    void aLeaderThatCannotRenewBeginsNoFurtherMessage() {
+        giveBackOnce(PubSubSetUp.BEAN_NAME);
+        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME)) {
+            store.beforeWrite = () -> {
+                throw new IllegalStateException("down");
+            };
+            await().until(() -> !second.replica().lease().status().reachable());
+            second.clock().advance(Duration.ofMinutes(55));
+            await().until(() -> server.openStreams() == 0);
+            second.work().proceed();
+            await().until(() -> server.waiting() + server.acknowledged().size() == BACKLOG);
+
+            assertThat(second.work().stored).hasSize(THREADS);
+            store.beforeWrite = () -> {};
+        }
+    }
+
+    @Test
+    void anAdapterThatTheApplicationStopsBeginsNoFurtherMessage() {
+        giveBackOnce(PubSubSetUp.BEAN_NAME);
+        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME)) {
+            second.replica().context().getBean("adapter", Lifecycle.class).stop();
+            await().until(() -> server.openStreams() == 0);
+            second.work().proceed();
+            await().until(() -> server.waiting() + server.acknowledged().size() == BACKLOG);
+
+            assertThat(second.work().stored).hasSize(THREADS);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BEAN_NAME", "BINDING_NAME"})
+    void theDefaultPrefetchIsReportedUnderADeadLetterPolicy(PubSubSetUp setUp, CapturedOutput output) {
+        server.showAttempts();
+        try (MessagingInstance leader = setUp.start(server, store)) {
+            leader.work().proceed();
+            await().until(() -> leader.replica().listeners().stage() == ListenersStatus.Stage.STARTED);
+            server.publish(10);
+            await().until(() -> leader.work().stored.size() == 10);
+
+            assertThat(output).containsOnlyOnce(PREFETCH + " is 1000").doesNotContain("confidential");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"AUTO", "AUTO_ACK"})
+    void aPollerGivesBackWhatItHasFetchedAndFetchesNoMore(String ackMode, CapturedOutput output) {
+        server.publish(2 * BACKLOG);
+        try (MessagingInstance leader = startPoller("adapter.ack=" + ackMode)) {
+            SourcePollingChannelAdapter poller = leader.replica().context().getBean(SourcePollingChannelAdapter.class);
+            // After two messages, a source that is asked for a whole fetch runs empty, and would pull again.
+            leader.work().beforeStoring = () -> {
+                if (leader.work().begun.get() == 2) {
+                    leader.replica().lease().stepDown();
+                    await().until(() -> poller.getMaxMessagesPerPoll() == 0);
+                }
+            };
+            other.start();
+            leader.work().proceed();
+            await().until(other::isHeld);
+
+            assertThat(server.waiting())
+                    .isEqualTo(2 * BACKLOG - leader.work().stored.size());
+            assertThat(server.requestedPolls()).isOne();
+            assertThat(output).containsOnlyOnce("maxFetchSize=100").doesNotContain("confidential");
+
+            leader.work().beforeStoring = () -> {};
+            other.close();
+            await().until(() -> server.acknowledged().size() == 2 * BACKLOG);
+            assertThat(leader.work().stored).hasSize(2 * BACKLOG).doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void aShutdownGivesBackWhatAPollerHasFetched() {
+        server.publish(BACKLOG);
+        try (MessagingInstance leader = startPoller()) {
+            await().until(() -> leader.work().begun.get() == 1);
+
+            leader.closeAfterTheRunningMessages();
+
+            await().until(() ->
+                    server.waiting() == BACKLOG - leader.work().stored.size());
+        }
+    }
+
+    @Test
+    void aPollThatOutlastsTheStopIsGivenBack() {
+        server.publish(BACKLOG);
+        CompletableFuture<Boolean> polls = server.holdPolls();
+        try (MessagingInstance leader = startPoller()) {
+            await().until(() -> server.requestedPolls() == 1);
+            stepDown(leader);
+
+            polls.complete(true);
+
+            await().until(() -> server.waiting() == BACKLOG);
+            assertThat(leader.work().begun).hasValue(0);
+            assertThat(server.acknowledged()).isEmpty();
+        }
+    }
+
+    private void giveBackOnce(PubSubSetUp setUp, String... properties) {
+        server.showAttempts();
+        server.publish(BACKLOG);
+        try (MessagingInstance first = setUp.start(server, store, properties)) {
+            await().until(() -> first.work().begun.get() == THREADS && server.received() == BACKLOG);
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(first.replica()::close);
+            await().until(() -> server.openStreams() == 0);
+            first.work().proceed();
+            closed.join();
+        }
+        assertThat(server.waiting()).isEqualTo(BACKLOG - THREADS);
+    }
+
+    private MessagingInstance receiveTheRest(PubSubSetUp setUp, String... properties) {
+        MessagingInstance second = setUp.start(server, store, properties);
+        await().until(() -> second.work().begun.get() == THREADS && server.received() == 2 * BACKLOG - THREADS);
+        return second;
+    }
+
+    private void stepDown(MessagingInstance leader) {
+        other.start();
+        leader.replica().lease().stepDown();
+        await().until(() -> leader.replica().listeners().running().isEmpty() && server.openStreams() == 0);
+        leader.work().proceed();
+        await().until(other::isHeld);
+    }
+
+    private MessagingInstance startPoller(String... properties) {
+        return MessagingInstance.onPubSub(
+                server.address(),
+                store,
+                List.of(MessagingBeans.Poller.class),
+                StringUtils.addStringToArray(properties, "lease.listeners=*"));
+    }
+}

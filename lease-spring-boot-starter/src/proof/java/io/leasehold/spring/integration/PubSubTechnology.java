@@ -1,0 +1,110 @@
+package io.leasehold.spring.integration;
+
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
+import io.leasehold.faults.FaultProxy;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.BootModules;
+import io.leasehold.spring.support.ListenerTechnology;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.integration.annotation.ServiceActivator;
+
+/** Google's Pub/Sub emulator, and the README's listener. An outage cuts the applications' connections. */
+@NullMarked
+final class PubSubTechnology implements ListenerTechnology {
+    private @Nullable PubSubEmulator emulator;
+    private @Nullable FaultProxy network;
+
+    @Override
+    public void startBroker() throws IOException {
+        if (network == null) {
+            emulator = new PubSubEmulator();
+            network = new FaultProxy(emulator.port());
+        }
+        network.up();
+    }
+
+    @Override
+    public void stopBroker() {
+        Objects.requireNonNull(network).down();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (network != null) {
+            network.close();
+            emulator().close();
+        }
+    }
+
+    @Override
+    public boolean keepsMessages() {
+        return true;
+    }
+
+    @Override
+    public String[] properties() {
+        return new String[] {
+            BootModules.only("integration.autoconfigure.IntegrationAutoConfiguration"),
+            // A message that is on its way when its stream closes waits for this deadline. The default is a minute.
+            "spring.cloud.gcp.pubsub.subscriber.max-duration-per-ack-extension=10",
+        };
+    }
+
+    @Override
+    public void addListener(GenericApplicationContext context, Consumer<String> handler) {
+        emulator().create(context.getEnvironment().getRequiredProperty("destination"));
+        MessagingInstance.connectToPubSub(
+                context, "127.0.0.1:" + Objects.requireNonNull(network).port());
+        context.registerBean(Adapter.class);
+        context.registerBean(Orders.class, () -> new Orders(handler));
+    }
+
+    @Override
+    public SmartLifecycle container(ApplicationContext context) {
+        return context.getBean("orders", SmartLifecycle.class);
+    }
+
+    @Override
+    public void publish(String destination, String text) {
+        emulator().publish(destination, List.of(text));
+    }
+
+    PubSubEmulator emulator() {
+        return Objects.requireNonNull(emulator);
+    }
+
+    static class Adapter {
+        @Bean
+        PubSubInboundChannelAdapter orders(PubSubTemplate template, @Value("${destination}") String subscription) {
+            PubSubInboundChannelAdapter adapter = new PubSubInboundChannelAdapter(template, subscription);
+            adapter.setPayloadType(String.class);
+            adapter.setOutputChannelName("input");
+            return adapter;
+        }
+    }
+
+    static class Orders {
+        private final Consumer<String> handler;
+
+        Orders(Consumer<String> handler) {
+            this.handler = handler;
+        }
+
+        @LeaderOnly
+        @ServiceActivator(inputChannel = "input")
+        public void receive(String text) {
+            handler.accept(text);
+        }
+    }
+}

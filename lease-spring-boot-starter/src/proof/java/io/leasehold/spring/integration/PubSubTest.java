@@ -1,0 +1,142 @@
+package io.leasehold.spring.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.support.PubSubServer;
+import io.leasehold.spring.support.Replica;
+import io.leasehold.store.LeaseStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** The real spring-cloud-gcp client against {@link PubSubServer}. */
+@ExtendWith(OutputCaptureExtension.class)
+class PubSubTest {
+    /** The client's defaults. */
+    private static final int THREADS = 4;
+
+    private static final int PREFETCH = 1000;
+
+    @AutoClose
+    private final PubSubServer server = new PubSubServer();
+
+    private final LeaseStore store = MemoryStores.lease();
+
+    @ParameterizedTest
+    @EnumSource
+    void aHandOverFinishesTheRunningMessagesAndGivesBackTheRest(PubSubSetUp setUp, CapturedOutput output) {
+        try (MessagingInstance leader = setUp.start(server, store);
+                MessagingInstance standby = setUp.start(server, store)) {
+            standby.work().proceed();
+            List<String> published = saturate(leader);
+            assertThat(server.requestedStreams()).isOne();
+
+            leader.replica().lease().stepDown();
+            await().until(() -> server.openStreams() == 0);
+            assertThat(leader.replica().listeners().inFlight()).isGreaterThanOrEqualTo(THREADS);
+            assertThat(standby.work().begun).hasValue(0);
+            leader.work().proceed();
+
+            assertStoredOnce(published, leader, standby);
+            assertThat(leader.work().begun).hasValue(THREADS);
+            assertThat(leader.work().errors).hasValue(0);
+            assertThat(leader.replica().listeners().refusedMessages()).isZero();
+            assertThat(output).doesNotContain("confidential", "follows the lease.", "dead-letter");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BEAN_NAME", "BINDING_NAME", "RECIPE"})
+    void aShutdownSendsItsLastAcknowledgements(PubSubSetUp setUp) {
+        try (MessagingInstance leader = setUp.start(server, store);
+                MessagingInstance standby = setUp.start(server, store)) {
+            standby.work().proceed();
+            List<String> published = saturate(leader);
+
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(leader.replica()::close);
+            await().until(() -> server.openStreams() == 0);
+            leader.work().proceed();
+            closed.join();
+
+            assertStoredOnce(published, leader, standby);
+            assertThat(leader.work().begun).hasValue(THREADS);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ERROR_CHANNEL", "MANUAL_ACK", "BINDING_NAME", "RECIPE"})
+    void messagesThatOutliveTheirTermAreDeliveredAgain(PubSubSetUp setUp) {
+        try (MessagingInstance leader = setUp.start(server, store);
+                MessagingInstance standby = setUp.start(server, store)) {
+            standby.work().proceed();
+            List<String> published = saturate(leader);
+
+            leader.expire();
+            await().until(() -> server.openStreams() == 0);
+            standby.clock().advanceUntil(standby.replica().lease()::isHeld);
+            leader.work().proceed();
+
+            assertStoredOnce(published, leader, standby);
+            assertThat(leader.work().stored).isEmpty();
+            assertThat(leader.work().errors).hasValue(0);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ROLE", "BINDING_NAME", "RECIPE"})
+    void anEndedSubscriptionIsRestartedAndThenLeftToTheStandby(PubSubSetUp setUp) {
+        try (MessagingInstance leader = setUp.start(server, store, "lease.start-attempts=3", "lease.retry-delay=10ms");
+                MessagingInstance standby = setUp.start(server, store)) {
+            Replica.restingAfterAnOffer(leader.replica().context());
+            standby.work().proceed();
+            await().until(() -> server.openStreams() == 1);
+
+            server.deny(0);
+            await().until(() -> server.openStreams() == 1);
+            assertThat(leader.replica().lease().isHeld()).isTrue();
+
+            server.deny(1);
+            await().until(standby.replica().lease()::isHeld);
+            assertStoredOnce(server.publish(10), leader, standby);
+            assertThat(server.requestedStreams()).isEqualTo(4);
+            assertThat(leader.replica().listeners().startFailure()).contains("PERMISSION_DENIED");
+        }
+    }
+
+    @Test
+    void theDocumentedRecipeIsTheTestedOne() throws IOException {
+        String source =
+                Files.readString(Path.of("src/proof/java/io/leasehold/spring/integration/OrderSubscription.java"));
+
+        assertThat(Files.readString(Path.of("docs/pubsub.md")))
+                .contains(source.substring(source.indexOf("class OrderSubscription")));
+    }
+
+    private List<String> saturate(MessagingInstance leader) {
+        List<String> published = server.publish(1500);
+        await().until(() -> leader.work().begun.get() == THREADS && server.received() >= PREFETCH);
+        return published;
+    }
+
+    private void assertStoredOnce(List<String> published, MessagingInstance first, MessagingInstance second) {
+        await().untilAsserted(() ->
+                assertThat(server.acknowledged().size()).as("acknowledged").isEqualTo(published.size()));
+        List<String> stored = Stream.concat(first.work().stored.stream(), second.work().stored.stream())
+                .sorted()
+                .toList();
+        assertThat(stored.size()).as("stored").isEqualTo(published.size());
+        assertThat(stored).isEqualTo(published.stream().sorted().toList());
+    }
+}

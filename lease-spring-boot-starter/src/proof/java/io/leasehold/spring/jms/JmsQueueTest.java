@@ -1,0 +1,137 @@
+package io.leasehold.spring.jms;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.Lease;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.ListenerContract;
+import io.leasehold.spring.support.ListeningReplica;
+import jakarta.jms.ConnectionFactory;
+import jakarta.jms.JMSException;
+import jakarta.jms.Message;
+import jakarta.jms.MessageListener;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jms.listener.DefaultMessageListenerContainer;
+import org.springframework.jms.listener.adapter.MessageListenerAdapter;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.util.backoff.FixedBackOff;
+
+class JmsQueueTest extends ListenerContract {
+
+    private static final JmsTechnology JMS = new JmsTechnology(false);
+
+    JmsQueueTest() {
+        super(JMS);
+    }
+
+    @Test
+    void aRefusedMessageComesAgainWhereTheClientAcknowledges(CapturedOutput output) {
+        aRefusedMessageComesAgain(
+                output,
+                "spring.jms.listener.session.transacted=false",
+                "spring.jms.listener.session.acknowledge-mode=client");
+    }
+
+    /** Artemis drops a message after ten delivery attempts. */
+    @Test
+    void handOversCostNoDeliveryAttempts() {
+        assertThat(aBacklogSurvivesHandOvers(13)).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aFailedContainerIsRestartedAndThenLeavesTheLease() {
+        aFailedContainerIsRestartedAndThenLeavesTheLease(container -> {
+            DefaultMessageListenerContainer polling = (DefaultMessageListenerContainer) container;
+            polling.setBackOff(new FixedBackOff(0, 0));
+            polling.setErrorHandler(ReflectionUtils::rethrowRuntimeException);
+        });
+    }
+
+    @Test
+    void theContainerOfAListenerBeanFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Plain.class, OwnContainer.class);
+    }
+
+    @Test
+    void theContainerOfAnAdaptersDelegateFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Delegate.class, AdapterContainer.class);
+    }
+
+    @Test
+    void aContainerThatGivesUpReconnectingHandsOverIfConfigured() throws Exception {
+        ListeningReplica leader = startLeader("lease.on-listener-stop=step-down");
+        handleOneMore(leader);
+        Lease term = leader.lease().current().orElseThrow();
+        ((DefaultMessageListenerContainer) leader.container()).setBackOff(new FixedBackOff(0, 0));
+        JMS.stopBroker();
+        try {
+            await().until(term::isSurrendering);
+        } finally {
+            JMS.startBroker();
+        }
+    }
+
+    private static DefaultMessageListenerContainer container(
+            ConnectionFactory connections, String source, MessageListener listener) {
+        DefaultMessageListenerContainer container = new DefaultMessageListenerContainer();
+        container.setConnectionFactory(connections);
+        container.setDestinationName(source);
+        container.setReceiveTimeout(100);
+        container.setMessageListener(listener);
+        return container;
+    }
+
+    static class Plain implements MessageListener {
+        private final Inbox inbox;
+
+        Plain(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        @Override
+        public void onMessage(Message message) {
+            try {
+                inbox.texts.add(message.getBody(String.class));
+            } catch (JMSException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+
+    static class OwnContainer {
+        @Bean
+        DefaultMessageListenerContainer own(
+                ConnectionFactory connections,
+                ObjectProvider<Plain> listener,
+                @Value("${destination}-own") String source) {
+            return container(connections, source, listener.getObject());
+        }
+    }
+
+    static class Delegate {
+        private final Inbox inbox;
+
+        Delegate(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        public void handleMessage(String text) {
+            inbox.texts.add(text);
+        }
+    }
+
+    static class AdapterContainer {
+        @Bean
+        DefaultMessageListenerContainer own(
+                ConnectionFactory connections, Delegate delegate, @Value("${destination}-own") String source) {
+            return container(connections, source, new MessageListenerAdapter(delegate));
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package io.leasehold.spring.rabbit;
+
+import io.leasehold.spring.support.BootModules;
+import io.leasehold.spring.support.ListenerTechnology;
+import io.leasehold.spring.support.RabbitNode;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.springframework.amqp.core.Queue;
+import org.springframework.amqp.core.QueueBuilder;
+import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.annotation.RabbitListenerConfigurer;
+import org.springframework.amqp.rabbit.config.ContainerCustomizer;
+import org.springframework.amqp.rabbit.config.SimpleRabbitListenerEndpoint;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+import org.springframework.amqp.rabbit.core.RabbitAdmin;
+import org.springframework.amqp.rabbit.core.RabbitTemplate;
+import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.support.GenericApplicationContext;
+
+/** RabbitMQ, with one node and durable queues. */
+final class RabbitTechnology implements ListenerTechnology {
+    private final String kind;
+    private final RabbitNode node = new RabbitNode();
+    private final Map<String, Queue> limited = new ConcurrentHashMap<>();
+
+    /** The kind of container: simple or direct. */
+    RabbitTechnology(String kind) {
+        this.kind = kind;
+    }
+
+    @Override
+    public void startBroker() throws Exception {
+        node.start();
+    }
+
+    @Override
+    public void stopBroker() {
+        node.stop();
+    }
+
+    @Override
+    public void close() throws Exception {
+        node.close();
+    }
+
+    @Override
+    public boolean keepsMessages() {
+        return true;
+    }
+
+    @Override
+    public String[] properties() {
+        return new String[] {
+            BootModules.only("amqp", "rabbit"),
+            "spring.rabbitmq.host=127.0.0.1",
+            "spring.rabbitmq.port=" + node.port(),
+            "spring.rabbitmq.listener.type=" + kind,
+        };
+    }
+
+    @Override
+    public void addListener(GenericApplicationContext context, Consumer<String> handler) {
+        context.registerBean(Queue.class, () -> queue(context.getEnvironment().getRequiredProperty("destination")));
+        context.registerBean(ShortWaits.class);
+        if (context.getEnvironment().containsProperty("plain-listener")) {
+            SimpleRabbitListenerEndpoint endpoint = new SimpleRabbitListenerEndpoint();
+            endpoint.setId("orders");
+            endpoint.setQueueNames(context.getEnvironment().getRequiredProperty("destination"));
+            endpoint.setMessageListener(
+                    message -> handler.accept(new String(message.getBody(), StandardCharsets.UTF_8)));
+            context.registerBean(
+                    RabbitListenerConfigurer.class, () -> registrar -> registrar.registerEndpoint(endpoint));
+        } else {
+            context.registerBean(Orders.class, () -> new Orders(handler));
+        }
+    }
+
+    @Override
+    public SmartLifecycle container(ApplicationContext context) {
+        return Objects.requireNonNull(
+                context.getBean(RabbitListenerEndpointRegistry.class).getListenerContainer("orders"));
+    }
+
+    @Override
+    public void publish(String destination, String text) {
+        publish(destination, text, 1);
+    }
+
+    void publish(String destination, String text, int times) {
+        CachingConnectionFactory connections = new CachingConnectionFactory("127.0.0.1", node.port());
+        try {
+            new RabbitAdmin(connections).declareQueue(queue(destination));
+            RabbitTemplate template = new RabbitTemplate(connections);
+            for (int i = 0; i < times; i++) {
+                template.convertAndSend(destination, text);
+            }
+        } finally {
+            connections.destroy();
+        }
+    }
+
+    /** Makes the destination a quorum queue that drops a message after so many returns. */
+    void limitDeliveries(String destination, int limit) {
+        limited.put(
+                destination,
+                QueueBuilder.durable(destination).quorum().deliveryLimit(limit).build());
+    }
+
+    private Queue queue(String destination) {
+        return limited.getOrDefault(destination, new Queue(destination));
+    }
+
+    /** By default, a stop takes up to a second, and a reconnect five. */
+    static final class ShortWaits implements ContainerCustomizer<SimpleMessageListenerContainer> {
+        @Override
+        public void configure(SimpleMessageListenerContainer container) {
+            container.setReceiveTimeout(100);
+            container.setRecoveryInterval(500);
+        }
+    }
+
+    record Orders(Consumer<String> handler) {
+
+        @RabbitListener(id = "orders", queues = "${destination}")
+        void receive(String text) {
+            handler.accept(text);
+        }
+    }
+}

@@ -1,0 +1,289 @@
+package io.leasehold.spring.rabbit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.Briefly;
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.LateWork;
+import io.leasehold.spring.support.ListenerContract;
+import io.leasehold.spring.support.ListeningReplica;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.core.AmqpAdmin;
+import org.springframework.amqp.core.BatchMessageListener;
+import org.springframework.amqp.core.Message;
+import org.springframework.amqp.core.MessageListener;
+import org.springframework.amqp.listener.FatalListenerExecutionException;
+import org.springframework.amqp.rabbit.annotation.RabbitHandler;
+import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.amqp.rabbit.listener.api.ChannelAwareBatchMessageListener;
+import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+
+class RabbitTest extends ListenerContract {
+    private static final RabbitTechnology RABBIT = new RabbitTechnology("simple");
+
+    RabbitTest() {
+        super(RABBIT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"simple", "direct"})
+    void ofFiveHundredMessagesAStandbyHandlesNone(String kind) {
+        RABBIT.publish(destination(), "waiting", 500);
+        ListeningReplica standby;
+        try (LeaderLease other = holdElsewhere()) {
+            standby = start(ListenerContract::finish, "spring.rabbitmq.listener.type=" + kind);
+            for (int i = 0; i < 5; i++) {
+                standby.context().pause();
+                standby.context().restart();
+                standby.context().stop();
+                standby.context().start();
+            }
+            await().until(() -> !standby.container().isRunning());
+            Briefly.watch(A_WHILE, () -> assertThat(standby.received().begun()).isEmpty());
+        }
+        await().until(() -> standby.received().done().size() == 500);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"simple", "direct"})
+    void aStopOfEitherContainerEndsAfterTheMessageAtHand(String kind) {
+        RABBIT.publish(destination(), "waiting", 100);
+        aStopEndsAfterTheMessageAtHand("spring.rabbitmq.listener.type=" + kind);
+    }
+
+    @Test
+    void handOversThatUseUpTheDeliveriesOfAQuorumQueueAreReported(CapturedOutput output) {
+        RABBIT.limitDeliveries(destination(), 20);
+        assertThat(aBacklogSurvivesHandOvers(6)).doesNotHaveDuplicates();
+        assertThat(output).contains("Set spring.rabbitmq.listener.simple.prefetch to 1");
+    }
+
+    @Test
+    void withAPrefetchOfOneHandOversStayBelowTheDeliveryLimit() {
+        RABBIT.limitDeliveries(destination(), 3);
+        assertThat(aBacklogSurvivesHandOvers(7, "spring.rabbitmq.listener.simple.prefetch=1"))
+                .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "simple.default-requeue-rejected=false",
+                "simple.acknowledge-mode=manual",
+                "simple.retry.enabled=true",
+                "type=direct",
+            })
+    void aRefusedMessageComesAgain(String setting, CapturedOutput output) {
+        aRefusedMessageComesAgain(
+                output, "spring.rabbitmq.listener." + setting, "spring.rabbitmq.listener.simple.prefetch=1");
+    }
+
+    @ParameterizedTest
+    @EnumSource(Kind.class)
+    void everyKindOfListenerIsGuardedAsItIs(Kind kind) {
+        RABBIT.publish("kinds", "waiting");
+        List<String> received = new CopyOnWriteArrayList<>();
+        SimpleMessageListenerContainer container = new SimpleMessageListenerContainer();
+        container.setConsumerBatchEnabled(kind.batch);
+        container.setReceiveTimeout(100);
+        container.setQueueNames("kinds");
+        container.setMessageListener(kind.listener(received::add));
+        ListeningReplica replica;
+        try (LeaderLease other = holdElsewhere()) {
+            replica = startWith(context -> context.registerBean("bean", SimpleMessageListenerContainer.class, () -> {
+                container.setConnectionFactory(context.getBean(ConnectionFactory.class));
+                return container;
+            }));
+            assertThat(replica.listeners().stopped()).contains("bean", "orders");
+            await().until(() -> {
+                container.start();
+                return replica.listeners().refusedMessages() > 0;
+            });
+            assertThat(received).isEmpty();
+        }
+        await().until(() -> received.contains("waiting"));
+    }
+
+    @Test
+    void aStartThatFailsIsTriedAgain() {
+        aStartThatFailsIsTriedAgain(RabbitTest::demandBatches);
+    }
+
+    @Test
+    void aStartThatAlwaysFailsLeavesTheLeaseToAnother() {
+        aStartThatAlwaysFailsLeavesTheLeaseToAnother(RabbitTest::demandBatches);
+    }
+
+    @Test
+    void aFailedContainerIsRestartedAndThenLeavesTheLease() {
+        aFailedContainerIsRestartedAndThenLeavesTheLease(
+                container -> ((SimpleMessageListenerContainer) container).setErrorHandler(failure -> {
+                    throw new FatalListenerExecutionException("gives up", failure);
+                }));
+    }
+
+    @Test
+    void theContainerOfAListenerBeanFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Plain.class, OwnContainer.class);
+    }
+
+    @Test
+    void theContainerOfAHandlerMethodFollows() {
+        theContainerOfAnAnnotatedMethodFollows(Handlers.class);
+    }
+
+    @Test
+    void aContainerWhoseQueueWasDeletedIsRestarted() {
+        ListeningReplica leader = startLeader();
+        handleOneMore(leader);
+        Lease term = leader.lease().current().orElseThrow();
+        SimpleMessageListenerContainer container = (SimpleMessageListenerContainer) leader.container();
+        container.setAutoDeclare(false);
+        container.setDeclarationRetries(0);
+
+        leader.context().getBean(AmqpAdmin.class).deleteQueue(destination());
+        await().until(() -> leader.listeners().startFailures() > 0);
+        handleOneMore(leader);
+        assertThat(term.isSurrendering()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "simple, default-requeue-rejected=false, COMMIT",
+        "simple, default-requeue-rejected=false, FAIL",
+        "simple, default-requeue-rejected=false, HIDE_FAILURE",
+        "simple, retry.enabled=true, FAIL",
+        "direct, retry.enabled=true, FAIL"
+    })
+    void aMessageThatOutlivesItsTermIsNotRejected(String kind, String setting, LateWork late) {
+        String prefix = "spring.rabbitmq.listener.";
+        aMessageThatOutlivesItsTermComesAgain(
+                late,
+                context -> {},
+                prefix + "type=" + kind,
+                prefix + kind + "." + setting,
+                prefix + kind + ".retry.max-retries=0");
+    }
+
+    @Test
+    void aMessageThatOutlivesItsTermInAListenerWithoutAChannelIsNotRejected() {
+        aMessageThatOutlivesItsTermComesAgain(
+                LateWork.COMMIT,
+                context -> {},
+                "plain-listener=true",
+                "spring.rabbitmq.listener.simple.retry.enabled=true",
+                "spring.rabbitmq.listener.simple.retry.max-retries=0");
+    }
+
+    /** Which the listener cannot handle. */
+    private static void demandBatches(SmartLifecycle container, boolean demanded) {
+        ((SimpleMessageListenerContainer) container).setConsumerBatchEnabled(demanded);
+    }
+
+    /** What a container may be given to listen with. */
+    private enum Kind {
+        PLAIN(false) {
+            @Override
+            MessageListener listener(Consumer<String> handler) {
+                return message -> handler.accept(text(message));
+            }
+        },
+        PLAIN_BATCH(true) {
+            @Override
+            MessageListener listener(Consumer<String> handler) {
+                return (BatchMessageListener) messages -> messages.forEach(message -> handler.accept(text(message)));
+            }
+        },
+        CHANNEL(false) {
+            @Override
+            MessageListener listener(Consumer<String> handler) {
+                return (ChannelAwareMessageListener) (message, channel) -> {
+                    assertThat(channel).isNotNull();
+                    handler.accept(text(message));
+                };
+            }
+        },
+        CHANNEL_BATCH(true) {
+            @Override
+            MessageListener listener(Consumer<String> handler) {
+                return (ChannelAwareBatchMessageListener) (messages, channel) -> {
+                    assertThat(channel).isNotNull();
+                    messages.forEach(message -> handler.accept(text(message)));
+                };
+            }
+        };
+
+        private final boolean batch;
+
+        Kind(boolean batch) {
+            this.batch = batch;
+        }
+
+        abstract MessageListener listener(Consumer<String> handler);
+
+        private static String text(Message message) {
+            return new String(message.getBody(), StandardCharsets.UTF_8);
+        }
+    }
+
+    static class Plain implements MessageListener {
+        private final Inbox inbox;
+
+        Plain(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        @Override
+        public void onMessage(Message message) {
+            inbox.texts.add(Kind.text(message));
+        }
+    }
+
+    static class OwnContainer {
+        @Bean
+        SimpleMessageListenerContainer own(
+                ConnectionFactory connections,
+                ObjectProvider<Plain> listener,
+                @Value("${destination}-own") String source) {
+            SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(connections);
+            container.setQueueNames(source);
+            container.setReceiveTimeout(100);
+            container.setMessageListener(listener.getObject());
+            return container;
+        }
+    }
+
+    @RabbitListener(id = "own", queues = "${destination}-own")
+    static class Handlers {
+        private final Inbox inbox;
+
+        Handlers(Inbox inbox) {
+            this.inbox = inbox;
+        }
+
+        @LeaderOnly
+        @RabbitHandler
+        public void receive(String text) {
+            inbox.texts.add(text);
+        }
+    }
+}

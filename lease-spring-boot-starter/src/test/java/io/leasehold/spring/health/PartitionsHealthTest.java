@@ -1,0 +1,157 @@
+package io.leasehold.spring.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.spring.support.FakeStream;
+import io.leasehold.spring.support.PartitionedApplication;
+import io.leasehold.spring.support.PartitionedApplication.Work;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** Which problems of partitions make an instance DOWN, and what the details say. */
+class PartitionsHealthTest {
+    private static final String IMPATIENT = "lease.stuck-after=200ms";
+
+    private final String database = PartitionedApplication.newDatabase();
+    private final Work work = new Work();
+
+    private PartitionedApplication start(String... properties) {
+        Stream<String> all = Stream.concat(Stream.of("lease.renew-interval=250ms"), Stream.of(properties));
+        return PartitionedApplication.start(database, work, all.toArray(String[]::new));
+    }
+
+    private static void awaitHealth(PartitionedApplication application, Status status, String... details) {
+        await().untilAsserted(() -> {
+            Health health = application.health();
+            assertThat(health.getDetails().toString()).contains(details);
+            assertThat(health.getStatus()).isEqualTo(status);
+        });
+    }
+
+    private static void fail() {
+        throw new IllegalStateException("The feed is closed");
+    }
+
+    @Test
+    void anActionThatHangsIsUnknownUntilItReturns() {
+        try (PartitionedApplication application = start(IMPATIENT)) {
+            application.awaitHeld(2);
+            application.partitions().forEach(task -> new Thread(task).start(), partition -> work.hang());
+            awaitHealth(application, Status.UNKNOWN, "action_hangs={count=2, partitions=[0, 1]", "within PT0.2S");
+            work.heal();
+            awaitHealth(application, Status.UP, "held=2");
+            assertThat(application.health().getDetails()).doesNotContainKeys("problems", "reason");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "begin_fails, 1, UNKNOWN, doesn't go on",
+        "begin_fails, 2, DOWN, Fix the cause",
+        "begin_hangs, 1, UNKNOWN, doesn't go on",
+        "begin_hangs, 2, DOWN, restart this instance"
+    })
+    void workThatDoesNotBeginIsDownOnlyIfNoOtherWorkRuns(String kind, int affected, String status, String reason) {
+        Runnable trouble = kind.equals("begin_fails") ? PartitionsHealthTest::fail : work::hang;
+        work.onBegin = partition -> {
+            if (partition.number() < affected) {
+                trouble.run();
+            }
+        };
+        try (PartitionedApplication application = start(IMPATIENT)) {
+            awaitHealth(application, new Status(status), kind + "={count=" + affected + ", partitions=[0", reason);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"end_fails, The feed is closed", "end_hangs, thread dump"})
+    void workThatDoesNotStopIsDown(String kind, String description) {
+        work.onEnd = kind.equals("end_fails") ? partition -> fail() : partition -> work.hang();
+        try (PartitionedApplication application = start(IMPATIENT)) {
+            application.awaitHeld(2);
+            CompletableFuture<Void> restart = CompletableFuture.runAsync(
+                    () -> application.partitions().replaceCheckpoints(1, Map.of()), task -> new Thread(task).start());
+            awaitHealth(
+                    application, Status.DOWN, kind + "={count=1, partitions=[1]", description, "restart this instance");
+            work.heal();
+            restart.join();
+            awaitHealth(application, Status.UP, "held=2");
+        }
+    }
+
+    @Test
+    void workThatIsGivenUpIsUnknown() {
+        work.onBegin = partition -> partition.giveUp("The feed is closed");
+        try (PartitionedApplication application = start()) {
+            awaitHealth(application, Status.UNKNOWN, "work_fails={count=", "The feed is closed");
+        }
+    }
+
+    @Test
+    void aFailingStreamIsUnknownUntilItReconnects() {
+        try (PartitionedApplication application =
+                start("spring.main.sources=" + FakeStream.class.getName(), "lease.start-attempts=1000")) {
+            FakeStream stream = application.context().getBean(FakeStream.class);
+            application.awaitHeld(2);
+            awaitHealth(application, Status.UP, "held=2");
+
+            stream.fail(1);
+            awaitHealth(application, Status.UNKNOWN, "reason=Lease feeds: stream fakeStream, partition 1 failed");
+
+            stream.heal();
+            awaitHealth(application, Status.UP, "held=2");
+        }
+    }
+
+    @Test
+    void lostCheckpointsAreDownUntilTheyAreReplaced() {
+        JdbcTemplate jdbc = runOnce();
+        assertThat(jdbc.update("delete from lease_state where name = 'feeds-partition#1'"))
+                .isOne();
+        try (PartitionedApplication application = start()) {
+            awaitHealth(
+                    application,
+                    Status.DOWN,
+                    "held=1",
+                    "checkpoints_lost={count=1, partitions=[1]",
+                    "leasestate/feeds/<partition>");
+            application.partitions().replaceCheckpoints(1, Map.of());
+            awaitHealth(application, Status.UP, "held=2");
+        }
+    }
+
+    @Test
+    void aDeletedStateIsDownUntilTheRemedyIsFollowed() throws Exception {
+        JdbcTemplate jdbc = runOnce();
+        jdbc.update("delete from lease_state");
+        try (PartitionedApplication application = start("spring.main.web-application-type=servlet")) {
+            awaitHealth(application, Status.DOWN, "held=0", "was lost", "empty the field 'state'", "feeds-0");
+            assertThat(application.get("/health").statusCode()).isEqualTo(503);
+            assertThat(application.get("/lease").body()).containsPattern("\"stateFailure\":\"[^\"]*was lost");
+
+            jdbc.update("update lease set state = '' where name = 'feeds-0'");
+            awaitHealth(application, Status.UP, "held=2");
+        }
+    }
+
+    /** Leaves a record for each partition, and assignments that say so. */
+    private JdbcTemplate runOnce() {
+        try (PartitionedApplication application = start()) {
+            application.awaitHeld(2);
+            application.partitions().forEach(partition -> partition.state().commit("last", "1"));
+            await().untilAsserted(() -> assertThat(
+                            application.jdbc().queryForList("select entries from lease_state", String.class))
+                    .anyMatch(entries -> entries.matches("(?s).* record 1\".* record 1\".*")));
+        }
+        return new JdbcTemplate(new DriverManagerDataSource(database));
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.leasehold.spring.internal.leaderonly;
-
-import org.jspecify.annotations.NullMarked;
