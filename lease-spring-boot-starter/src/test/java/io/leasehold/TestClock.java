@@ -9,8 +9,11 @@ import io.leasehold.internal.election.Scheduler;
 import io.leasehold.partition.Partitions;
 import io.leasehold.partition.PartitionsAccess;
 import io.leasehold.spring.internal.LeaseRuntime;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -31,11 +34,14 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** A clock for the leases and the starter of an application context that a test can move forward. It needs the core's package. */
+/**
+ * The clock that the starter's tests move. It drives the leases and the starter of an application context. Scheduled
+ * methods run on it with a {@code ManualScheduler}. This class needs package-private methods of the core.
+ */
 @NullMarked
 public final class TestClock implements LeaseClock, BeanPostProcessor {
     private final LongSupplier elapsedNs;
-    private final long startMs;
+    private final Instant start;
     private final Executor pool;
     private final AtomicLong skippedNs = new AtomicLong();
     private final Scheduler threads = new Scheduler(this, Workers.daemons("test-timer"), this::execute);
@@ -48,7 +54,7 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
     private record Alarm(long dueNs, FutureTask<?> task) {}
 
     private TestClock(LongSupplier elapsedNs, boolean followsRealTime, Instant start, Executor pool) {
-        this.startMs = start.toEpochMilli();
+        this.start = start;
         this.pool = pool;
         this.followsRealTime = followsRealTime;
         this.elapsedNs = elapsedNs;
@@ -62,7 +68,11 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
 
     /** Moves only when the test moves it. */
     public static TestClock stopped() {
-        return stoppedAt(Instant.now(), Workers.SHARED);
+        return stoppedAt(Instant.now());
+    }
+
+    public static TestClock stoppedAt(Instant start) {
+        return stoppedAt(start, Workers.SHARED);
     }
 
     /** The pool must have a thread for every task. */
@@ -94,6 +104,11 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
     /** Moves the clock, and wakes no thread. */
     public void skip(Duration time) {
         skippedNs.addAndGet(time.toNanos());
+    }
+
+    /** Moves the clock to a time unless it has passed that time, and wakes no thread. */
+    public void skipTo(Instant time) {
+        skippedNs.accumulateAndGet(Duration.between(start, time).toNanos() - elapsedNs.getAsLong(), Math::max);
     }
 
     /** Runs the starter's timed tasks that are due, and returns whether there were any. */
@@ -143,9 +158,14 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
 
     /** Skips a minute at a time until the condition holds. */
     public void advanceUntil(Callable<Boolean> condition) {
+        advanceUntil(Duration.ofMinutes(1), condition);
+    }
+
+    /** Skips one step at a time until the condition holds. */
+    public void advanceUntil(Duration step, Callable<Boolean> condition) {
         await().conditionEvaluationListener(poll -> {
                     if (!poll.isSatisfied()) {
-                        advance(Duration.ofMinutes(1));
+                        advance(step);
                     }
                 })
                 .until(condition);
@@ -176,7 +196,17 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
 
     @Override
     public long currentTimeMillis() {
-        return startMs + TimeUnit.NANOSECONDS.toMillis(nanoTime());
+        return start.toEpochMilli() + TimeUnit.NANOSECONDS.toMillis(nanoTime());
+    }
+
+    public Instant instant() {
+        return start.plusNanos(nanoTime());
+    }
+
+    /** Returns a view of this clock for Spring and other libraries. */
+    public Clock withZone(ZoneId zone) {
+        InstantSource source = this::instant;
+        return source.withZone(zone);
     }
 
     private final class Task implements Runnable {

@@ -3,7 +3,6 @@ package io.leasehold.spring.compatibility;
 import io.leasehold.LeaderLease;
 import io.leasehold.Release;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.support.ManualScheduler;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -85,14 +84,12 @@ record Build(Map<String, byte[]> files) {
         return new Build(changed);
     }
 
-    /** Adds {@link OrderApplication} and its scheduler, which then link against this build. */
+    /** Adds {@link OrderApplication}, which then links against this build. */
     Build withApplication() throws IOException {
         Map<String, byte[]> all = new TreeMap<>(files);
-        for (Class<?> outer : List.of(OrderApplication.class, ManualScheduler.class)) {
-            for (Class<?> type : outer.getNestMembers()) {
-                String file = type.getName().replace('.', '/') + ".class";
-                all.put(file, new ClassPathResource(file, type.getClassLoader()).getContentAsByteArray());
-            }
+        for (Class<?> type : OrderApplication.class.getNestMembers()) {
+            String file = type.getName().replace('.', '/') + ".class";
+            all.put(file, new ClassPathResource(file, type.getClassLoader()).getContentAsByteArray());
         }
         return new Build(all);
     }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Release;
+import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.upgrade.FileStorage;
 import io.leasehold.upgrade.Fixture;
 import java.nio.file.Path;
@@ -92,6 +93,8 @@ class JobRecordsTest {
 
     private static List<String> lead(Build build, Path directory, String from, String until, String cron)
             throws Exception {
+        ManualScheduler scheduler = new ManualScheduler(at(from));
+        Runnable passTime = () -> scheduler.runUntil(at(until));
         return build.withApplication()
                 .call(
                         directory,
@@ -99,8 +102,8 @@ class JobRecordsTest {
                                 loader.loadClass(OrderApplication.class.getName()),
                                 "lead",
                                 leases(directory),
-                                at(from),
-                                at(until),
+                                scheduler,
+                                passTime,
                                 cron)));
     }
 }

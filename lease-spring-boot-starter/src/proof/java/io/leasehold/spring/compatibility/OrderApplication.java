@@ -10,9 +10,7 @@ import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.ScheduledTime;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.support.ManualScheduler;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -20,6 +18,7 @@ import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -32,14 +31,13 @@ import org.springframework.scheduling.annotation.Scheduled;
 class OrderApplication {
     private final List<String> done = new CopyOnWriteArrayList<>();
 
-    /** Leads from one time to another, and shuts down. Returns the runs of the jobs, and the event that the stream handled. */
-    static List<String> lead(Path directory, Instant from, Instant until, String cron) {
-        ManualScheduler scheduler = new ManualScheduler(from);
+    /** Leads while time passes, and shuts down. Returns the runs of the jobs, and the stream's event. */
+    static List<String> lead(Path directory, TaskScheduler scheduler, Runnable passTime, String cron) {
         List<String> result = new CopyOnWriteArrayList<>();
         new ApplicationContextRunner()
                 .withClassLoader(OrderApplication.class.getClassLoader())
                 .withUserConfiguration(OrderApplication.class, LeaseAutoConfiguration.class)
-                .withBean("taskScheduler", ManualScheduler.class, () -> scheduler)
+                .withBean("taskScheduler", TaskScheduler.class, () -> scheduler)
                 .withPropertyValues(
                         "lease.name=orders", "lease.file.path=" + directory, "lease.ttl=1h", "lease.drain-timeout=30s")
                 .withPropertyValues("reports.cron=" + cron)
@@ -47,7 +45,7 @@ class OrderApplication {
                     List<String> done = context.getBean(OrderApplication.class).done;
                     LeaderLifecycle lifecycle = context.getBean(LeaderLifecycle.class);
                     await().until(() -> lifecycle.listeners().stage() == Stage.STARTED && !done.isEmpty());
-                    scheduler.runUntil(until);
+                    passTime.run();
                     result.addAll(done);
                 });
         return result;

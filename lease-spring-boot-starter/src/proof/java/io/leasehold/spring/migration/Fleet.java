@@ -1,7 +1,5 @@
 package io.leasehold.spring.migration;
 
-import static org.awaitility.Awaitility.await;
-
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.spring.support.PatientStores;
@@ -74,12 +72,7 @@ final class Fleet implements AutoCloseable {
 
     /** Skips one renew interval at a time until the condition holds. */
     void advanceUntil(Callable<Boolean> condition) {
-        await().conditionEvaluationListener(poll -> {
-                    if (!poll.isSatisfied()) {
-                        clock.advance(Duration.ofSeconds(1));
-                    }
-                })
-                .until(condition);
+        clock.advanceUntil(Duration.ofSeconds(1), condition);
     }
 
     static LeaderLease leaseOf(ApplicationContext instance) {

@@ -2,11 +2,12 @@ package io.leasehold.spring.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.ManualScheduler;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.SingletonTargetSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -36,15 +39,14 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /** A nightly job on Spring's scheduling. The test sets the time, and decides in which order the instances reach it. */
 class FromShedLockTest {
-    private final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2030-01-01T12:00:00Z"));
-    private final Clock clock = ((InstantSource) now::get).withZone(ZoneOffset.UTC);
+    private final TestClock clock = TestClock.stoppedAt(Instant.parse("2030-01-01T12:00:00Z"));
     private final Fleet fleet = new Fleet();
     private final List<Instance> runs = new CopyOnWriteArrayList<>();
     private final AtomicReference<Runnable> duringTheRun = new AtomicReference<>(() -> {});
 
     @BeforeEach
     void prepareShedLock() {
-        ClockProvider.setClock(clock);
+        ClockProvider.setClock(clock.withZone(ZoneOffset.UTC));
         fleet.jdbc().sql("""
                 create table shedlock (name varchar(64) primary key, lock_until timestamp not null,
                     locked_at timestamp not null, locked_by varchar(255) not null)
@@ -169,7 +171,7 @@ class FromShedLockTest {
     }
 
     private void catchUpAfter(Duration time) {
-        now.updateAndGet(before -> before.plus(time));
+        clock.skip(time);
         Instance leader = start(Release.CATCHING_UP);
         fleet.advanceUntil(() -> leader.leads() && leader.scheduler().hasTasks());
         leader.runDueTasks();
@@ -178,7 +180,7 @@ class FromShedLockTest {
     /** The instances reach two o'clock one after the other. Returns those that ran the job. */
     private List<Instance> night(Instance... order) {
         runs.clear();
-        now.updateAndGet(time -> time.truncatedTo(ChronoUnit.DAYS).plus(Duration.ofHours(26)));
+        clock.skipTo(clock.instant().truncatedTo(ChronoUnit.DAYS).plus(Duration.ofHours(26)));
         List.of(order).forEach(Instance::runDueTasks);
         return List.copyOf(runs);
     }
@@ -186,7 +188,7 @@ class FromShedLockTest {
     /** The second instance reaches two o'clock while the first runs the job, and after {@code lockAtLeastFor}. */
     private List<Instance> overlappingNight(Instance first, Instance second) {
         duringTheRun.set(() -> {
-            now.updateAndGet(time -> time.plus(Duration.ofMinutes(10)));
+            clock.skip(Duration.ofMinutes(10));
             second.runDueTasks();
         });
         return night(first);
@@ -194,13 +196,15 @@ class FromShedLockTest {
 
     private Instance start(Release release) {
         var started = new AtomicReference<Instance>();
-        var scheduler = new ManualScheduler(clock);
+        var scheduler = new ManualScheduler(clock, ZoneOffset.UTC);
+        // As a SchedulingConfigurer, the scheduler would register itself instead of ShedLock's proxy.
+        TaskScheduler plainScheduler = ProxyFactory.getProxy(TaskScheduler.class, new SingletonTargetSource(scheduler));
         Reports reports = () -> {
             runs.add(started.get());
             duringTheRun.getAndSet(() -> {}).run();
         };
         Consumer<AnnotationConfigApplicationContext> beans = context -> {
-            context.registerBean("taskScheduler", TaskScheduler.class, () -> scheduler);
+            context.registerBean("taskScheduler", TaskScheduler.class, () -> plainScheduler);
             context.registerBean(Reports.class, () -> reports);
             context.registerBean("reportJob", release.job);
             context.register(release.configuration);
@@ -215,8 +219,10 @@ class FromShedLockTest {
 
     private record Instance(
             Release release, ConfigurableApplicationContext context, ManualScheduler scheduler, Fleet fleet) {
+        /** Waits for the tasks. Each has its own thread, because both libraries remember a thread's running call. */
         void runDueTasks() {
-            scheduler.runDueTasks();
+            scheduler.runDueOn(task -> new Thread(task).start());
+            assertThat(scheduler.failures()).isEmpty();
         }
 
         boolean leads() {

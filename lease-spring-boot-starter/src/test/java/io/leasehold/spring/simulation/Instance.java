@@ -203,7 +203,7 @@ final class Instance {
         }
         clock.skip(Duration.ofSeconds(world.history.now - now));
         now = world.history.now;
-        scheduler.skipTo(schedulerTime());
+        scheduler.clock().skipTo(schedulerTime());
         if (Threads.wake(group, thread -> !thread.getName().startsWith("test-timer") || clock.isTimerDue())) {
             settle.run();
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.support;
 
+import io.leasehold.TestClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +15,7 @@ import java.util.concurrent.Delayed;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,44 +25,62 @@ import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.scheduling.support.SimpleTriggerContext;
 
-/** A scheduler with a clock that the test moves. It runs the tasks on the test's thread. */
+/**
+ * Runs scheduled methods on a {@link TestClock}, and on the test's thread. Moving the clock alone runs nothing, as if
+ * the scheduler's thread were busy.
+ */
 @NullMarked
-public final class ManualScheduler extends Clock implements TaskScheduler, SchedulingConfigurer {
+public final class ManualScheduler implements TaskScheduler, SchedulingConfigurer {
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private final ZoneId zone;
-    private volatile Instant now;
+    private final TestClock clock;
     private boolean drops;
 
-    public ManualScheduler(Instant now) {
-        this(now, ZoneOffset.UTC);
+    /** Uses a stopped clock of its own, so that days can pass for the jobs while no lease expires. */
+    public ManualScheduler(Instant start) {
+        this(TestClock.stoppedAt(start), ZoneOffset.UTC);
     }
 
-    public ManualScheduler(Instant now, ZoneId zone) {
-        this.now = now;
+    public ManualScheduler(TestClock clock, ZoneId zone) {
+        this.clock = clock;
         this.zone = zone;
     }
 
-    /** Moves the clock and runs nothing, like a scheduler whose thread is busy. */
-    public void skipTo(Instant time) {
-        now = time;
+    public TestClock clock() {
+        return clock;
+    }
+
+    public boolean hasTasks() {
+        return !tasks.isEmpty();
     }
 
     /** Runs each task that is due by then, at its time or as soon as possible. */
     public void runUntil(Instant end) {
+        runUntil(end, Runnable::run);
+    }
+
+    private void runUntil(Instant end, Consumer<Runnable> runner) {
         for (Optional<Task> due = due(end); due.isPresent(); due = due(end)) {
-            due.get().run();
+            runner.accept(due.get()::run);
         }
-        now = end.isAfter(now) ? end : now;
+        clock.skipTo(end);
     }
 
     public void runDue() {
-        runUntil(now);
+        runUntil(clock.instant());
+    }
+
+    /** Runs the tasks that are due on other threads, and waits for each. */
+    public void runDueOn(Executor threads) {
+        runUntil(
+                clock.instant(),
+                task -> CompletableFuture.runAsync(task, threads).join());
     }
 
     /** Hands the first task that is due to another thread. Returns false if there is none. */
     public boolean dispatchNext(Executor threads) {
-        Optional<Task> due = due(now);
+        Optional<Task> due = due(clock.instant());
         due.ifPresent(task -> {
             task.dispatched = true;
             threads.execute(task::run);
@@ -91,12 +111,12 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
 
     @Override
     public @Nullable ScheduledFuture<?> schedule(Runnable task, Trigger trigger) {
-        SimpleTriggerContext context = new SimpleTriggerContext(this);
+        SimpleTriggerContext context = new SimpleTriggerContext(getClock());
         Instant first = trigger.nextExecution(context);
         return first == null
                 ? null
                 : add(task, first, scheduled -> {
-                    context.update(scheduled, now, now);
+                    context.update(scheduled, clock.instant(), clock.instant());
                     return trigger.nextExecution(context);
                 });
     }
@@ -113,17 +133,17 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, Duration period) {
-        return scheduleAtFixedRate(task, now, period);
+        return scheduleAtFixedRate(task, clock.instant(), period);
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Instant startTime, Duration delay) {
-        return add(task, startTime, scheduled -> now.plus(delay));
+        return add(task, startTime, scheduled -> clock.instant().plus(delay));
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Duration delay) {
-        return scheduleWithFixedDelay(task, now, delay);
+        return scheduleWithFixedDelay(task, clock.instant(), delay);
     }
 
     private Task add(Runnable action, Instant first, UnaryOperator<Instant> next) {
@@ -134,22 +154,7 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
 
     @Override
     public Clock getClock() {
-        return this;
-    }
-
-    @Override
-    public Instant instant() {
-        return now;
-    }
-
-    @Override
-    public ZoneId getZone() {
-        return zone;
-    }
-
-    @Override
-    public Clock withZone(ZoneId other) {
-        return Clock.fixed(now, other);
+        return clock.withZone(zone);
     }
 
     private final class Task extends CompletableFuture<Void> implements ScheduledFuture<Void> {
@@ -165,9 +170,7 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
         }
 
         void run() {
-            if (time.isAfter(now)) {
-                now = time;
-            }
+            clock.skipTo(time);
             try {
                 if (!drops) {
                     action.run();
@@ -187,7 +190,7 @@ public final class ManualScheduler extends Clock implements TaskScheduler, Sched
 
         @Override
         public long getDelay(TimeUnit unit) {
-            return unit.convert(Duration.between(now, time));
+            return unit.convert(Duration.between(clock.instant(), time));
         }
 
         @Override

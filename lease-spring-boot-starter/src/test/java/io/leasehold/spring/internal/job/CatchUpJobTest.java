@@ -4,6 +4,7 @@ import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.TestClock;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
@@ -161,7 +162,7 @@ class CatchUpJobTest {
     @Test
     void aTimeThatALongRunMakesTheLeaderSkipIsReported(CapturedOutput log) {
         Instance leader = cluster.lead("01 01:00", Nightly.class);
-        cluster.inEachRun(() -> leader.scheduler().skipTo(at("03 03:00")));
+        cluster.inEachRun(() -> leader.scheduler().clock().skipTo(at("03 03:00")));
 
         leader.runUntil("03 04:00");
 
@@ -372,7 +373,9 @@ class CatchUpJobTest {
         cluster.set("zone=Asia/Kolkata");
         cluster.lead("01 12:00", Nightly.class).stop();
 
-        cluster.start(new ManualScheduler(at("01 21:00"), ZoneId.of("America/Chicago")), Nightly.class)
+        cluster.start(
+                        new ManualScheduler(TestClock.stoppedAt(at("01 21:00")), ZoneId.of("America/Chicago")),
+                        Nightly.class)
                 .awaitLeading()
                 .runUntil("01 22:00");
 
@@ -384,7 +387,9 @@ class CatchUpJobTest {
     void instancesInDifferentDefaultZonesAreReported(CapturedOutput log) {
         cluster.lead("01 12:00", Nightly.class).stop();
 
-        cluster.start(new ManualScheduler(at("01 13:00"), ZoneId.of("America/Chicago")), Nightly.class)
+        cluster.start(
+                        new ManualScheduler(TestClock.stoppedAt(at("01 13:00")), ZoneId.of("America/Chicago")),
+                        Nightly.class)
                 .awaitLeading();
 
         assertThat(log).contains("has another schedule or time zone");
@@ -399,7 +404,7 @@ class CatchUpJobTest {
         for (int term = 0; term < 5; term++) {
             Instance leader =
                     cluster.start(new ManualScheduler(start.plus(Duration.ofHours(13L * term))), Nightly.class);
-            end = leader.scheduler().instant().plus(Duration.ofHours(11));
+            end = leader.scheduler().clock().instant().plus(Duration.ofHours(11));
             leader.awaitLeading().scheduler().runUntil(end);
             leader.stop();
         }
@@ -407,7 +412,7 @@ class CatchUpJobTest {
         ManualScheduler spring = new ManualScheduler(start);
         List<Instant> expected = new ArrayList<>();
         assertThat((Object) spring.schedule(
-                        () -> expected.add(spring.instant()),
+                        () -> expected.add(spring.clock().instant()),
                         new CronTrigger("0 30 2 * * *", ZoneId.of("Europe/Berlin"))))
                 .isNotNull();
         spring.runUntil(end);
@@ -438,7 +443,7 @@ class CatchUpJobTest {
     @Test
     void aFixedDelayCountsFromTheEndOfTheLastRunOnAnyInstance() {
         Instance first = cluster.lead("01 01:00", Delay.class);
-        cluster.inEachRun(() -> first.scheduler().skipTo(at("01 01:15")));
+        cluster.inEachRun(() -> first.scheduler().clock().skipTo(at("01 01:15")));
         first.runUntil("01 01:30").stop();
 
         cluster.lead("01 01:31", Delay.class).runUntil("01 02:30");

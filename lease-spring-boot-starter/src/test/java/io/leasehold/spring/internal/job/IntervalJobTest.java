@@ -214,11 +214,11 @@ class IntervalJobTest {
         ManualScheduler scheduler = leader.scheduler();
         List<Duration> overdue = new ArrayList<>();
         cluster.inEachRun(() -> {
-            scheduler.skipTo(scheduler.instant().plus(Duration.ofMinutes(minutes[overdue.size()])));
+            scheduler.clock().skipTo(scheduler.clock().instant().plus(Duration.ofMinutes(minutes[overdue.size()])));
             overdue.add(leader.job().overdue());
         });
         while (overdue.size() < minutes.length) {
-            scheduler.runUntil(scheduler.instant().plusSeconds(30));
+            scheduler.runUntil(scheduler.clock().instant().plusSeconds(30));
         }
         return overdue;
     }

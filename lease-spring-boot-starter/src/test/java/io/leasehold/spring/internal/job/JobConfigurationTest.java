@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
 
+import io.leasehold.TestClock;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
@@ -13,7 +14,6 @@ import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.internal.job.JobCluster.Work;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.store.LeaseConfigurationException;
-import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -165,7 +165,7 @@ class JobConfigurationTest {
         context.registerBean("taskScheduler", ThreadPoolTaskScheduler.class, () -> new ThreadPoolTaskScheduler());
         context.registerBean("reports", ThreadPoolTaskScheduler.class, () -> {
             ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
-            scheduler.setClock(Clock.fixed(at("01 03:00"), ZoneOffset.UTC));
+            scheduler.setClock(TestClock.stoppedAt(at("01 03:00")).withZone(ZoneOffset.UTC));
             return scheduler;
         });
 

@@ -102,7 +102,7 @@ class RegularJobTest {
     void aCompletedTimeDoesNotRunAgainOnAStandbyWhoseSchedulerWasBusy() {
         Instance leader = cluster.lead("01 01:00", Nightly.class);
         Instance standby = cluster.start(new ManualScheduler(at("01 01:00")), Nightly.class);
-        standby.scheduler().skipTo(at("01 02:00:03"));
+        standby.scheduler().clock().skipTo(at("01 02:00:03"));
 
         leader.runUntil("01 02:00").stop();
         standby.awaitLeading().runUntil("02 02:00");
@@ -116,7 +116,7 @@ class RegularJobTest {
         cluster.lead("01 01:00", Nightly.class).runUntil("01 03:00").stop();
         Instance leader = cluster.lead("02 01:00", Nightly.class);
         Instance standby = cluster.start(new ManualScheduler(at("02 01:00")), Nightly.class);
-        standby.scheduler().skipTo(at("02 02:00:03"));
+        standby.scheduler().clock().skipTo(at("02 02:00:03"));
 
         leader.stop();
         standby.awaitLeading().scheduler().runDue();
@@ -241,12 +241,12 @@ class RegularJobTest {
     @Test
     void aJobIsOverdueIfItsSchedulerIsBusyOrItsRunHangs() {
         Instance leader = cluster.lead("01 01:00", Polling.class).runUntil("01 01:00");
-        leader.scheduler().skipTo(at("01 01:11"));
+        leader.scheduler().clock().skipTo(at("01 01:11"));
         assertThat(leader.job().overdue()).isEqualTo(Duration.ofMinutes(10));
         List<JobStatus> during = new ArrayList<>();
         cluster.inEachRun(() -> {
             during.add(leader.job());
-            leader.scheduler().skipTo(at("01 02:32"));
+            leader.scheduler().clock().skipTo(at("01 02:32"));
             during.add(leader.job());
         });
 

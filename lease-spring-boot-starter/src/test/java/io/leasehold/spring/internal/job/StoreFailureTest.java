@@ -250,8 +250,9 @@ class StoreFailureTest {
         Instance leader = cluster.lead("01 01:59:59", InTransaction.class);
         List<Long> seconds = new ArrayList<>();
         cluster.inEachRun(() -> {
-            seconds.add(Duration.between(at("01 02:00"), leader.scheduler().instant())
-                    .toSeconds());
+            seconds.add(
+                    Duration.between(at("01 02:00"), leader.scheduler().clock().instant())
+                            .toSeconds());
             loseConnection(leader);
         });
         assertThat(leader.runUntil(until).job().missed()).isOne();
