@@ -52,7 +52,7 @@ public record ListenersStatus(
     }
 
     /** What the containers are doing. */
-    @SuppressWarnings("deprecation")
+    @SuppressWarnings("deprecation") // For the implements clause, which has no narrower scope.
     public enum Stage implements ListenersStage {
         /** None runs: this process does not lead. */
         HELD_BACK,

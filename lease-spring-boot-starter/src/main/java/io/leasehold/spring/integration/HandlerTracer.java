@@ -1,9 +1,9 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.HandlerSources;
 import io.leasehold.spring.internal.NamedListeners;
+import io.leasehold.spring.internal.Refusals;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,7 +34,6 @@ import org.springframework.integration.endpoint.IntegrationConsumer;
 import org.springframework.messaging.MessageHandler;
 
 /** Traces a {@code @LeaderOnly} handler upstream to its inbound endpoints and bindings. */
-@SuppressWarnings("deprecation")
 final class HandlerTracer implements HandlerSources {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerTracer.class);
     private static final Set<String> FUNCTIONAL = Set.of("accept", "apply", "invoke", "handle", "handleMessage");
@@ -97,7 +96,7 @@ final class HandlerTracer implements HandlerSources {
         if (!handler.isFactory()
                 && AnnotatedElementUtils.hasAnnotation(handler.method(), LeaderOnly.class)
                 && names.stream().anyMatch(bindings()::isReactive)) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + handler + ": a reactive function is called once, before any instance leads.",
                     "Remove the annotation, and name " + names + " in lease.listeners.");
         }
@@ -175,7 +174,7 @@ final class HandlerTracer implements HandlerSources {
         List<String> named =
                 context.getBean(NamedListeners.class).namedFor(annotation == null ? "" : annotation.value());
         if (named.isEmpty()) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + handler
                             + ": the source of its messages can't be found, so a standby would consume them without handling them.",
                     "Name the inbound adapter, its role or the binding in lease.listeners. If your own code sends the messages, move @LeaderOnly to that code.");

@@ -1,6 +1,6 @@
 package io.leasehold.spring.integration;
 
-import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.Refusals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -16,7 +16,6 @@ import org.springframework.messaging.support.InterceptableChannel;
 import org.springframework.util.StringUtils;
 
 /** An input binding of Spring Cloud Stream. Its binder creates an endpoint for each destination, possibly after the election. */
-@SuppressWarnings("deprecation")
 final class StreamBinding extends EndpointGroup {
     /** Spring Cloud Bus has to reach every instance. */
     private static final String BUS = "springCloudBusInput";
@@ -84,7 +83,7 @@ final class StreamBinding extends EndpointGroup {
 
     void requireSupported() {
         if (unsupported) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "The binding '" + name()
                             + "' is to follow the lease, but its binder doesn't show its consumer endpoint.",
                     "If a BinderCustomizer sets a ConsumerEndpointCustomizer, define that as a bean instead. Otherwise, take the binding out of lease.listeners.");

@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal;
 
-import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.util.Collection;
 
@@ -16,7 +16,7 @@ public interface HandlerSources {
      *
      * @param handler the annotated method
      * @return names as in {@code lease.listeners}; empty if this technology doesn't call the method
-     * @throws UnsuitableListenerException if this technology calls the method, and its source can't follow a lease
+     * @throws LeaseConfigurationException if this technology calls the method, and its source can't follow a lease
      */
     Collection<String> of(Handler handler);
 

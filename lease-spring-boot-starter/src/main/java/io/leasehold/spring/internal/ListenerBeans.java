@@ -4,7 +4,6 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.HandlerSources.Handler;
 import java.util.Collection;
 import java.util.List;
@@ -23,7 +22,6 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
  * Finds the containers of one technology that call a listener bean. Adapters hide their delegates, so a container bean that
  * the listener is injected into counts too. Safe for use by several threads.
  */
-@SuppressWarnings("deprecation")
 public final class ListenerBeans implements HandlerSources, SmartLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerBeans.class);
 
@@ -92,7 +90,7 @@ public final class ListenerBeans implements HandlerSources, SmartLifecycle {
         String problem = "@LeaderOnly on " + handler + ": the container that calls this listener can't be found.";
         String remedy = "Declare the container as a bean, and name it in lease.listeners.";
         if (following.isEmpty() && AnnotatedElementUtils.hasAnnotation(handler.method(), LeaderOnly.class)) {
-            throw new UnsuitableListenerException(problem + " A standby would consume messages and skip them.", remedy);
+            throw Refusals.listener(problem + " A standby would consume messages and skip them.", remedy);
         }
         LOG.warn("{} It consumes on a standby, unless it is one of {}. {}", problem, following, remedy);
     }

@@ -11,7 +11,6 @@ import org.springframework.util.ClassUtils;
  * A container of Redis channels. It has no place for a guard: a message that waits for a thread when the container is stopped
  * is still handled. {@code @LeaderOnly} on the listener method skips such a message.
  */
-@SuppressWarnings("deprecation")
 final class RedisChannelContainer extends ListenerContainer implements OptionalContainer {
     private static final boolean HAS_AUTO_STARTUP_SETTER =
             ClassUtils.hasMethod(RedisMessageListenerContainer.class, "setAutoStartup", boolean.class);
@@ -35,6 +34,11 @@ final class RedisChannelContainer extends ListenerContainer implements OptionalC
                     "Create the bean as a subclass of " + container.getClass().getName()
                             + " whose isAutoStartup() returns false.");
         }
+        guardDeprecatedSubclass();
+    }
+
+    @SuppressWarnings("deprecation")
+    private void guardDeprecatedSubclass() {
         if (container instanceof GuardedRedisMessageListenerContainer guarded) {
             guarded.guardWith(this);
         }

@@ -2,9 +2,9 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.Refusals;
 import io.leasehold.spring.internal.stream.Streams;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,7 +23,6 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
 /** Resolves listener names to the containers that exist now, and assigns each to at most one lease. Used once, by one thread. */
-@SuppressWarnings("deprecation")
 final class ContainerAssignment {
     private final ApplicationContext context;
     private final Function<ListenerContainer, ContainerAdapter> adapters;
@@ -120,7 +119,7 @@ final class ContainerAssignment {
 
     private void assignOne(ManagedLease lease, String name) {
         conflict(lease, name).ifPresent(other -> {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "The listener '" + name + "' follows two leases, '"
                             + other.getValue().name() + "' and '" + lease.name() + "'."
                             + (other.getKey().equals(name)
@@ -129,7 +128,7 @@ final class ContainerAssignment {
                     "Let it follow one of them, by lease.leases.*.listeners or @LeaderOnly.");
         });
         if (ambiguous.contains(name)) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "Two listener containers are both named '" + name + "', and one of them follows the lease '"
                             + lease.name() + "'.",
                     "Give one of the listeners another id, or the bean another name.");
@@ -174,7 +173,7 @@ final class ContainerAssignment {
         } else if (context.containsBean(name) && context.isTypeMatch(name, SmartLifecycle.class)) {
             lease.group().add(adapters.apply(new ListenerContainer(name, context.getBean(name, SmartLifecycle.class))));
         } else if (complete) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "The listener '" + name + "' is to follow the lease '" + lease.name()
                             + "', but it is neither a listener's id nor the name of a lifecycle bean. Listener containers"
                             + " found: " + found.keySet() + ".",

@@ -4,9 +4,9 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.NamedListeners;
+import io.leasehold.spring.internal.Refusals;
 import io.leasehold.spring.internal.TestSlice;
 import io.leasehold.spring.internal.Waits;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
@@ -44,7 +44,6 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
  *
  * <p>While it runs, it polls for new containers about once a second, and keeps the process alive.
  */
-@SuppressWarnings("deprecation")
 public final class ContainerRegistry
         implements SmartLifecycle,
                 SmartInitializingSingleton,
@@ -259,7 +258,7 @@ public final class ContainerRegistry
     private static void requireHeldBack(ManagedLease lease) {
         for (ManagedContainer container : lease.group().containers()) {
             if (container.startsByItself()) {
-                throw new UnsuitableListenerException(
+                throw Refusals.listener(
                         "'" + container.name() + "' is to follow the lease, but starts by itself.",
                         "Let its isAutoStartup() return false, or take it out of lease.listeners.");
             }

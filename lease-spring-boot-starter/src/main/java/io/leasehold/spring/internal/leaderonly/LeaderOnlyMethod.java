@@ -2,7 +2,8 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.Refusals;
+import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -28,7 +29,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 
 /** A method of a bean, and what {@link LeaderOnly} requires of it. Beans of several classes can inherit the same method. */
-@SuppressWarnings("deprecation")
 public record LeaderOnlyMethod(Class<?> type, Method method) {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyMethod.class);
 
@@ -106,7 +106,7 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
         if (isForeign
                 || (method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0
                 || Modifier.isFinal(type.getModifiers())) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + this
                             + " has no effect: Spring can't intercept a method that is private, static or final, that is in a"
                             + " final class, or that is package-private and inherited from another package.",
@@ -151,8 +151,8 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
         return owner.isAssignableFrom(type) && method.getName().equals(name) && method.getParameterCount() == 0;
     }
 
-    private UnsuitableListenerException refusedCallback() {
-        return new UnsuitableListenerException(
+    private LeaseConfigurationException refusedCallback() {
+        return Refusals.listener(
                 "@LeaderOnly on " + this
                         + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
                 "Listen to the events LeadershipAcquired and LeadershipLost instead.");
@@ -161,7 +161,7 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
     void requireSkippable() {
         requireNoLateResult();
         if (method.getReturnType() != void.class && method.getReturnType() != Optional.class) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + this + ", which returns "
                             + method.getReturnType().getSimpleName() + ": a skipped call has nothing to return.",
                     "Let it return nothing, or an Optional.");
@@ -175,7 +175,7 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
             String kind = LateResults.isSuspending(method)
                     ? "is a suspend function"
                     : "returns " + method.getReturnType().getSimpleName();
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + this + ", which " + kind
                             + ": its work can continue after the call, when another instance may lead.",
                     remedy);

@@ -1,15 +1,14 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.Refusals;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /** Resolves the lease that a {@link LeaderOnly} annotation names. Thread-safe. */
-@SuppressWarnings("deprecation")
 public final class LeaseResolver {
     private final Supplier<List<Admission>> leases;
     private final Map<LeaderOnlyMethod, Admission> resolved = new ConcurrentHashMap<>();
@@ -39,12 +38,12 @@ public final class LeaseResolver {
                 .filter(each -> name.isEmpty() || each.leaseName().equals(name))
                 .toList();
         if (all.isEmpty()) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + where + " needs a leader, and a lease with partitions has none.",
                     "Add a lease without partitions under lease.leases.");
         }
         if (matching.size() != 1) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + where
                             + (name.isEmpty() ? " names no lease" : " names the lease '" + name + "'")
                             + ", and the leases are "

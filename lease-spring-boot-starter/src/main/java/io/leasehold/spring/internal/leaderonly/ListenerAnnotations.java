@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import io.leasehold.spring.UnsuitableListenerException;
+import io.leasehold.spring.internal.Refusals;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -17,7 +17,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.StringValueResolver;
 
 /** Recognizes listeners and message handlers by their annotations, without depending on a messaging library. */
-@SuppressWarnings("deprecation")
 public final class ListenerAnnotations {
     /** Its container serves other listeners too, and a channel keeps no message: its calls are skipped instead. */
     static final String REDIS_LISTENER = "org.springframework.data.redis.annotation.RedisListener";
@@ -53,7 +52,7 @@ public final class ListenerAnnotations {
             String id = values.resolveStringValue(listener.getString("id"));
             if (id == null || id.isEmpty()) {
                 String name = "@" + listener.getType().getSimpleName();
-                throw new UnsuitableListenerException(
+                throw Refusals.listener(
                         "@LeaderOnly on " + element + ": its " + name
                                 + " has no id, and without one its container can't be found.",
                         "Set the attribute id of " + name + "."

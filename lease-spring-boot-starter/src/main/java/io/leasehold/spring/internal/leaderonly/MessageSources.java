@@ -2,9 +2,9 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.UnsuitableListenerException;
 import io.leasehold.spring.internal.HandlerSources;
 import io.leasehold.spring.internal.HandlerSources.Handler;
+import io.leasehold.spring.internal.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
@@ -21,7 +21,6 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** Finds the containers that deliver messages to {@link LeaderOnly} methods, and so have to follow a lease. Thread-safe. */
-@SuppressWarnings("deprecation")
 final class MessageSources {
     private static final Logger LOG = LoggerFactory.getLogger(MessageSources.class);
 
@@ -67,7 +66,7 @@ final class MessageSources {
     /** A stream in a child context would never run. */
     void requireNoStreamInChild(String name, Class<?> type) {
         if (inChild && LeaderStream.class.isAssignableFrom(type)) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "The stream '" + name + "' is in a child context, and can't follow a lease of the parent context.",
                     "Move the stream to the parent context, or exclude LeaseAutoConfiguration from the parent.");
         }
@@ -130,7 +129,7 @@ final class MessageSources {
             }
         }
         if (complete && !effective) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + bean.type().getName()
                             + " has no effect: the class has no listener method and no" + " @Scheduled method.",
                     "Annotate the methods that only the leader is to run.");
@@ -148,7 +147,7 @@ final class MessageSources {
         }
         Handler handler = new Handler(name, factory.getDeclaringClass(), factory, true);
         if (!follow(sourcesOf(handler), annotation.value()) && complete) {
-            throw new UnsuitableListenerException(
+            throw Refusals.listener(
                     "@LeaderOnly on " + handler + " has no effect: no known source delivers messages to the bean '"
                             + name + "'.",
                     "Remove the annotation. Name the listener container in lease.listeners, or annotate the methods of the bean.");
@@ -176,8 +175,8 @@ final class MessageSources {
                 .toList();
     }
 
-    private static UnsuitableListenerException refusedInChild(String listener) {
-        return new UnsuitableListenerException(
+    private static LeaseConfigurationException refusedInChild(String listener) {
+        return Refusals.listener(
                 "The @LeaderOnly listener '" + listener
                         + "' is in a child context, and the source of its messages can't follow a lease of the parent context.",
                 "Move the listener to the parent context, or exclude LeaseAutoConfiguration from the parent.");
