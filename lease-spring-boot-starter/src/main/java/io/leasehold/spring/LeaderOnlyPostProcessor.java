@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.Lease;
 import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.LeaderOnlyMarker;
 import io.leasehold.spring.internal.WorkNotifier;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyAdvice;
@@ -29,7 +30,7 @@ import org.springframework.core.Ordered;
  * may delay or repeat the call too, so a second check follows the last one.
  */
 public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
-        implements SmartInitializingSingleton, WorkNotifier {
+        implements SmartInitializingSingleton, LeaderOnlyMarker, WorkNotifier {
     private static final long serialVersionUID = 1L;
 
     private final transient LeaseResolver leases;

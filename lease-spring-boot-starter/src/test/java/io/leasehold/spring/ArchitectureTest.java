@@ -4,12 +4,22 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -31,6 +41,40 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule packagesHaveNoCycles =
             slices().matching("io.leasehold.spring.(**)").should().beFreeOfCycles();
+
+    /** The rule for packages omits the top one, because internal classes use its annotations and records. */
+    @ArchTest
+    static void theInternalsOfAPublicTypeDoNotDependOnIt(JavaClasses classes) {
+        Map<String, Set<String>> uses = new HashMap<>();
+        for (JavaClass type : classes) {
+            Set<String> used = uses.computeIfAbsent(topLevelName(type), name -> new HashSet<>());
+            type.getDirectDependenciesFromSelf().forEach(each -> used.add(topLevelName(each.getTargetClass())));
+        }
+        List<String> cycles = new ArrayList<>();
+        uses.forEach((type, used) -> used.stream()
+                .filter(target -> !type.contains(".internal.") && target.contains(".internal."))
+                .flatMap(internal -> path(uses, internal, type, new HashSet<>()).stream())
+                .forEach(path -> cycles.add(type + " -> " + path)));
+
+        assertThat(cycles).isEmpty();
+    }
+
+    private static String topLevelName(JavaClass type) {
+        return type.getBaseComponentType().getName().split("\\$", 2)[0];
+    }
+
+    private static Optional<String> path(Map<String, Set<String>> uses, String from, String to, Set<String> visited) {
+        if (from.equals(to)) {
+            return Optional.of(to);
+        }
+        if (!visited.add(from)) {
+            return Optional.empty();
+        }
+        return uses.getOrDefault(from, Set.of()).stream()
+                .flatMap(next -> path(uses, next, to, visited).stream())
+                .findFirst()
+                .map(rest -> from + " -> " + rest);
+    }
 
     @ArchTest
     static final ArchRule theTopPackageShowsOnlyTheApi = classes()

@@ -1,14 +1,13 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.ListenerContainer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
-/** Gives this package access to the protected methods of a {@link ListenerContainer}, which documents them. */
+/** Gives this package access to the protected methods of a {@code ListenerContainer}, which documents them. */
 public interface ContainerAdapter {
     String name();
 
-    /** Identifies the container. A source creates a new {@link ListenerContainer} for it on each call. */
+    /** Identifies the container. A source creates a new {@code ListenerContainer} for it on each call. */
     SmartLifecycle lifecycle();
 
     MessageGate gate();

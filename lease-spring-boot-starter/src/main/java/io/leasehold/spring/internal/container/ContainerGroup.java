@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * The listener containers that follow one lease. {@link ContainerRegistry} adds them, and {@link ManagedLease} starts and stops
  * them with each term. Thread-safe.
  */
-public final class ContainerGroup {
+public final class ContainerGroup implements MessageGate.Group {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerGroup.class);
 
     private final LeaderLease lease;
@@ -59,10 +59,12 @@ public final class ContainerGroup {
         this.progress = new GroupProgress(lease.settings().drainTimeout(), runtime);
     }
 
-    LeaderLease lease() {
+    @Override
+    public LeaderLease lease() {
         return lease;
     }
 
+    @Override
     public Admission admission() {
         return admission;
     }
@@ -185,7 +187,8 @@ public final class ContainerGroup {
     }
 
     /** Counts the message, and stops its container, which shouldn't be running. */
-    void messageRefused() {
+    @Override
+    public void messageRefused() {
         refused.increment();
         reconcile();
     }

@@ -4,7 +4,6 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
-import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
@@ -24,9 +23,10 @@ import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.ContextStartedEvent;
 
-/** Runs one lease and its {@link ContainerGroup} in an application context, as {@link LeaderLifecycle} describes. Thread-safe. */
+/** Runs one lease and its {@link ContainerGroup} in an application context, as {@code LeaderLifecycle} describes. Thread-safe. */
 public final class ManagedLease {
-    private static final Logger LOG = LoggerFactory.getLogger(LeaderLifecycle.class);
+    // Applications configure this logger by the name of the public type.
+    private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.LeaderLifecycle");
 
     private final LeaderLease lease;
     private final List<String> listenerNames;

@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.container;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
-import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.Causes;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.Waits;
@@ -17,7 +17,18 @@ import org.slf4j.LoggerFactory;
 
 /** Admits and counts the messages of one container. Admits every message until the container joins a group. Thread-safe. */
 public final class MessageGate {
-    private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);
+    /** The part of a {@code ContainerGroup} that a gate uses. */
+    public interface Group {
+        LeaderLease lease();
+
+        Admission admission();
+
+        /** Counts a refused message, and stops the containers that must not run. */
+        void messageRefused();
+    }
+
+    // Applications configure this logger by the name of the public type.
+    private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.ListenerContainer");
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
     /** The failure of the message that this thread is refusing. */
@@ -27,13 +38,13 @@ public final class MessageGate {
     private final InFlight messages = new InFlight();
     private final AtomicBoolean refusing = new AtomicBoolean();
 
-    private volatile @Nullable ContainerGroup group;
+    private volatile @Nullable Group group;
 
     public MessageGate(String name) {
         this.name = name;
     }
 
-    public void join(ContainerGroup joined) {
+    public void join(Group joined) {
         group = joined;
     }
 
@@ -45,13 +56,13 @@ public final class MessageGate {
         return messages;
     }
 
-    /** See {@link ListenerContainer#enter()}. */
+    /** See {@code ListenerContainer.enter()}. */
     public void enter(BooleanSupplier containerRunning) {
         // Counted before the check, so that a step-down that begins after the check waits for this message.
         messages.begin();
         boolean begun = false;
         try {
-            ContainerGroup current = group;
+            Group current = group;
             if (current != null && !current.admission().beginMessage(FAILURE.get() == null)) {
                 refuse(current, containerRunning);
             }
@@ -71,7 +82,7 @@ public final class MessageGate {
      * @param admit calls {@link #enter}, and reports a refusal in the container's own way
      */
     public void refuseIfTermEnded(Throwable failure, Runnable admit) {
-        ContainerGroup current = group;
+        Group current = group;
         if (current != null && current.admission().isEnding()) {
             FAILURE.set(failure);
             try {
@@ -90,7 +101,7 @@ public final class MessageGate {
         messages.end();
     }
 
-    private void refuse(ContainerGroup current, BooleanSupplier containerRunning) {
+    private void refuse(Group current, BooleanSupplier containerRunning) {
         Throwable failure = FAILURE.get();
         String reason = failure == null
                 ? "Listener " + name + " received a message while this process does not hold the lease"

@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.internal.LeaderOnlyMarker;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class ContextHierarchy {
     static boolean inheritsLeases(ConfigurableListableBeanFactory beans) {
         return beans.getParentBeanFactory() instanceof ListableBeanFactory parent
                 && BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
-                                        parent, LeaderOnlyPostProcessor.class, false, false)
+                                        parent, LeaderOnlyMarker.class, false, false)
                                 .length
                         > 0;
     }
@@ -49,7 +49,7 @@ public final class ContextHierarchy {
     /** Whether {@link LeaderOnly} has no effect in the context, although no property turns it off. */
     static boolean isUnguarded(ApplicationContext context) {
         Binder binder = Binder.get(context.getEnvironment());
-        return context.getBeanNamesForType(LeaderOnlyPostProcessor.class, false, false).length == 0
+        return context.getBeanNamesForType(LeaderOnlyMarker.class, false, false).length == 0
                 && binder.bind("lease.enabled", Boolean.class).orElse(true)
                 && binder.bind("lease.leader-only.enabled", Boolean.class).orElse(true);
     }
