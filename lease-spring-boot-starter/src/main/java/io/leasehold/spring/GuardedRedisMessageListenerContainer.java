@@ -7,8 +7,8 @@ import org.springframework.data.redis.connection.MessageListener;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 
 /**
- * A container of Redis channels that checks the lease before each message, if {@code lease.listeners} names it. A standby
- * drops and counts messages. The leader releases the lease only after its listeners have returned.
+ * A container of Redis channels that checks the lease before each message, if {@code lease.listeners} names it. A
+ * standby drops and counts messages. The leader releases the lease only after its listeners have returned.
  *
  * @deprecated Use a plain container, and {@link LeaderOnly} on the listener methods.
  */

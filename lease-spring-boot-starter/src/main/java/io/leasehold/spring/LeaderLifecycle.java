@@ -20,16 +20,18 @@ import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Ties a lease to an application context. It joins the election once the context has started, starts and stops the listener
- * containers with each term, and publishes {@link LeadershipAcquired} and {@link LeadershipLost}. When the context closes or
- * stops, it stops the listeners, waits for their work, and then releases the lease. A context that restarts joins the election
- * again. Thread-safe.
+ * Ties a lease to an application context. It joins the election once the context has started, starts and stops the
+ * listener containers with each term, and publishes {@link LeadershipAcquired} and {@link LeadershipLost}. When the
+ * context closes or stops, it stops the listeners, waits for their work, and then releases the lease. A context that
+ * restarts joins the election again. Thread-safe.
  *
- * <p>It begins to stop when the context begins to close. Its phase makes the context wait for it before clients and connection
- * factories are closed. {@code spring.lifecycle.timeout-per-shutdown-phase} limits that wait. The lease is renewed for as long as
- * the context waits. If the work takes longer, the lease isn't released, and another process takes over after the ttl.
+ * <p>It begins to stop when the context begins to close. Its phase makes the context wait for it before clients and
+ * connection factories are closed. {@code spring.lifecycle.timeout-per-shutdown-phase} limits that wait. The lease is
+ * renewed for as long as the context waits. If the work takes longer, the lease isn't released, and another process
+ * takes over after the ttl.
  *
- * <p>The result of {@link #holdingBack} has to be a bean of the same context. It finds the containers that follow the lease.
+ * <p>The result of {@link #holdingBack} has to be a bean of the same context. It finds the containers that follow the
+ * lease.
  */
 public final class LeaderLifecycle
         implements SmartLifecycle, LeaseListener, ApplicationListener<ApplicationContextEvent>, Ordered {
@@ -44,7 +46,8 @@ public final class LeaderLifecycle
      *
      * @param lease a lease that has not started yet; only this object may start and close it
      * @param named the ids and bean names of the listener containers that follow it, or {@code "*"} for all
-     * @param startAttempts consecutive failures of a container after which the leader offers the lease to other instances; 1 or more
+     * @param startAttempts consecutive failures of a container after which the leader offers the lease to other
+     *     instances; 1 or more
      * @param context the context that the lease starts and stops with
      * @param phaseTimeout how long the context waits for one phase to stop
      */
@@ -59,8 +62,8 @@ public final class LeaderLifecycle
     }
 
     /**
-     * Creates the bean that finds the containers that follow a lease, and keeps the context from starting them. The bean must not
-     * be lazy.
+     * Creates the bean that finds the containers that follow a lease, and keeps the context from starting them. The
+     * bean must not be lazy.
      *
      * @param context contains the containers
      * @param leaderOnly knows the annotated methods
@@ -94,8 +97,8 @@ public final class LeaderLifecycle
     }
 
     /**
-     * Whether this instance leads although a listener container or a stream has used up its attempts. That work is still retried,
-     * and the other work goes on.
+     * Whether this instance leads although a listener container or a stream has used up its attempts. That work is
+     * still retried, and the other work goes on.
      *
      * @return true while such work doesn't run, and all other containers and streams do
      */
@@ -167,7 +170,7 @@ public final class LeaderLifecycle
         managed.onContextEvent(event);
     }
 
-    /** Before the listener that makes the context's start wait for the election. */
+    /** Runs before the listener that waits for the first election. */
     @Override
     public int getOrder() {
         return ContainerRegistry.ORDER - 1;

@@ -10,32 +10,35 @@ import java.lang.annotation.Target;
  * Marks work that only the leader does.
  *
  * <ul>
- *   <li>On a listener method, such as one with {@code @JmsListener}, {@code @KafkaListener}, {@code @RabbitListener}, {@code
- *       @PulsarListener} or {@code @SqsListener}: the listener's container runs on the leader only. The listener needs an id.
- *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a function of
- *       Spring Cloud Stream: the source of its messages runs on the leader only. If it can't be found, the start fails.
+ *   <li>On a listener method, such as one with {@code @JmsListener}, {@code @KafkaListener}, {@code @RabbitListener},
+ *       {@code @PulsarListener} or {@code @SqsListener}: the listener's container runs on the leader only. The listener
+ *       needs an id.
+ *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a
+ *       function of Spring Cloud Stream: the source of its messages runs on the leader only. If it can't be found, the
+ *       start fails.
  *   <li>On a {@link LeaderStream} bean: it names the stream's lease.
- *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a standby. A
- *       leader that steps down begins no scheduled run, and admits other calls only while its work is running. A call within a
- *       leader's message, another annotated method, or an event or action of a partition is never skipped: without the lease,
- *       it throws {@link io.leasehold.NotHolderException}.
- *   <li>On a class: the same for its methods that receive messages, its {@code @Scheduled} methods and its own listener
- *       annotation. Its other methods are not affected.
+ *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a
+ *       standby. A leader that steps down begins no scheduled run, and admits other calls only while its work is
+ *       running. A call within a leader's message, another annotated method, or an event or action of a partition is
+ *       never skipped: without the lease, it throws {@link io.leasehold.NotHolderException}.
+ *   <li>On a class: it applies to the methods that receive messages, to the {@code @Scheduled} methods, and to a
+ *       listener annotation on the class. Other methods are not affected.
  * </ul>
  *
- * <p>Guaranteed: the lease is not released before messages and calls that have begun are finished. Not guaranteed: that they
- * are finished before the term ends. Long work should check {@link io.leasehold.Lease#isSurrendering()}, and commit through
- * {@link io.leasehold.state.LeaderState} or pass on the epoch.
+ * <p>Guaranteed: the lease is not released before messages and calls that have begun are finished. Not guaranteed: that
+ * they are finished before the term ends. Long work should check {@link io.leasehold.Lease#isSurrendering()}, and
+ * commit through {@link io.leasehold.state.LeaderState} or pass on the epoch.
  *
- * <p>If the lease has a state, a cron time that has completed is recorded there, and doesn't run again on another instance.
- * A fixed rate or delay of at least 30 seconds is recorded too, and continues on the next leader.
+ * <p>If the lease has a state, a cron time that has completed is recorded there, and doesn't run again on another
+ * instance. A fixed rate or delay of at least 30 seconds is recorded too, and continues on the next leader.
  *
- * <p>A method whose calls are skipped returns nothing, or an {@link java.util.Optional}, which is then empty. As with every
- * advice of Spring, only calls from outside the bean are skipped. A method that Spring can't intercept is refused at the start.
+ * <p>A method whose calls are skipped returns nothing, or an {@link java.util.Optional}, which is then empty. As with
+ * every advice of Spring, only calls from outside the bean are skipped. A method that Spring can't intercept is refused
+ * at the start.
  *
- * <p>The lease is checked for each attempt of {@code @Retryable}, and after {@code @Async} or {@code @ConcurrencyLimit} has
- * delayed a call. If other advice repeats or delays a call past the end of the term, the call throws {@link
- * io.leasehold.NotHolderException}.
+ * <p>The lease is checked for each attempt of {@code @Retryable}, and after {@code @Async} or {@code @ConcurrencyLimit}
+ * has delayed a call. If other advice repeats or delays a call past the end of the term, the call throws
+ * {@link io.leasehold.NotHolderException}.
  *
  * <p>Methods in a child context follow the leases of its parent. Where that is impossible, the child doesn't start.
  *
@@ -50,16 +53,17 @@ public @interface LeaderOnly {
     String value() default "";
 
     /**
-     * How late a missed run of a {@code @Scheduled} method may be, such as {@code 6h} or {@code ${report.catch-up}}. A new leader
-     * runs the job once if its last scheduled time has no completed run, and is at most that long ago. A run is completed if its
-     * transaction has committed, or, without one, if it has returned. So a job that stops early has to throw. During a hand-over
-     * or a shutdown, any exception rolls its transaction back. An interval continues from the last completed run of any instance.
+     * How late a missed run of a {@code @Scheduled} method may be, such as {@code 6h} or {@code ${report.catch-up}}. A
+     * new leader runs the job once if its last scheduled time has no completed run, and is at most that long ago. A run
+     * is completed if its transaction has committed, or, without one, if it has returned. So a job that stops early has
+     * to throw. During a hand-over or a shutdown, any exception rolls its transaction back. An interval continues from
+     * the last completed run of any instance.
      *
-     * <p>If the store or a lost connection to the database fails a run, the leader retries it within this time, with a back-off.
-     * It doesn't retry other failures.
+     * <p>If the store or a lost connection to the database fails a run, the leader retries it within this time, with a
+     * back-off. It doesn't retry other failures.
      *
-     * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can be
-     * repeated. {@link ScheduledTime} tells the job its time.
+     * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can
+     * be repeated. {@link ScheduledTime} tells the job its time.
      *
      * @return from {@code 1s} to {@code 366d}; empty if missed runs are skipped
      */

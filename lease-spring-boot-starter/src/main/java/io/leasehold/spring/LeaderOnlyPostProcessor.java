@@ -22,12 +22,12 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
 
 /**
- * Applies {@link LeaderOnly} to beans. For a listener method, it records the id, so that the container follows the lease. Any
- * other method gets an advice that checks the lease.
+ * Applies {@link LeaderOnly} to beans. For a listener method, it records the id, so that the container follows the
+ * lease. Any other method gets an advice that checks the lease.
  *
- * <p>The advice runs before advice that begins something for the call, such as a transaction. It runs inside {@code @Async},
- * {@code @Retryable} and {@code @ConcurrencyLimit}, so that it checks the lease where and when the work is done. Any other advice
- * may delay or repeat the call too, so a second check follows the last one.
+ * <p>The advice runs before advice that begins something for the call, such as a transaction. It runs inside
+ * {@code @Async}, {@code @Retryable} and {@code @ConcurrencyLimit}, so that it checks the lease where and when the work
+ * is done. Any other advice may delay or repeat the call too, so a second check follows the last one.
  */
 public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
         implements SmartInitializingSingleton, LeaderOnlyMarker, WorkNotifier {
@@ -82,8 +82,9 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     }
 
     /**
-     * Registers a listener for the start of work that only a leader does: a message of a container that follows a lease, or a
-     * call of an annotated method. Earlier listeners stay registered. To be called once all singletons exist.
+     * Registers a listener for the start of work that only a leader does: a message of a container that follows a
+     * lease, or a call of an annotated method. Earlier listeners stay registered. To be called once all singletons
+     * exist.
      *
      * @param listener called with the term, on the thread of the work and before it
      */

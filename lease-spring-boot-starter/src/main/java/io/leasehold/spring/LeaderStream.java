@@ -32,31 +32,32 @@ import java.util.function.Function;
 @FunctionalInterface
 public interface LeaderStream {
     /**
-     * Opens the source at {@link Reading#position()}, and passes each event to {@link Reading#handle}. Blocks for as long as the
-     * source is open. After it has returned or thrown, it is called again with a new reading, after a back-off. Calls for
-     * different partitions run concurrently.
+     * Opens the source at {@link Reading#position()}, and passes each event to {@link Reading#handle}. Blocks for as
+     * long as the source is open. After it has returned or thrown, it is called again with a new reading, after a
+     * back-off. Calls for different partitions run concurrently.
      *
      * @param reading valid for this call only
-     * @throws Exception if the source fails; after {@code lease.start-attempts} failures in a row, another instance may take over
+     * @throws Exception if the source fails; after {@code lease.start-attempts} failures in a row, another instance may
+     *     take over
      */
     void read(Reading reading) throws Exception;
 
     /**
-     * One connection of a stream to its source. It ends when {@link #read} returns, an event fails, the source is silent for
-     * {@code lease.silence-timeout}, or the term ends. The methods that change the position then throw {@link
-     * CancellationException}. Thread-safe: events of several threads are handled one after the other.
+     * One connection of a stream to its source. It ends when {@link #read} returns, an event fails, the source is
+     * silent for {@code lease.silence-timeout}, or the term ends. The methods that change the position then throw
+     * {@link CancellationException}. Thread-safe: events of several threads are handled one after the other.
      */
     interface Reading {
         /**
-         * {@return the last committed position, or empty if there is none} The source has to continue after it. If the source
-         * would begin at its newest event, commit that position with {@link #keepAlive(String)} first. Otherwise the events
-         * before the first commit can be lost.
+         * {@return the last committed position, or empty if there is none} The source has to continue after it. If the
+         * source would begin at its newest event, commit that position with {@link #keepAlive(String)} first. Otherwise
+         * the events before the first commit can be lost.
          */
         Optional<String> position();
 
         /**
-         * Closes a connection when this reading ends, which has to make a blocked {@link #read} return. Each connection is
-         * closed on a thread of its own. If {@code read} still blocks, its thread is interrupted.
+         * Closes a connection when this reading ends, which has to make a blocked {@link #read} return. Each connection
+         * is closed on a thread of its own. If {@code read} still blocks, its thread is interrupted.
          *
          * @param <C> the connection's type
          * @param connection the socket, call, cursor or client
@@ -66,11 +67,12 @@ public interface LeaderStream {
         <C extends AutoCloseable> C closeOnStop(C connection);
 
         /**
-         * Runs the work on this thread, in a new transaction if the application has a transaction manager, and commits the
-         * position with it or after it. For a batch, pass the position of its last event. The work is never interrupted.
+         * Runs the work on this thread, in a new transaction if the application has a transaction manager, and commits
+         * the position with it or after it. For a batch, pass the position of its last event. The work is never
+         * interrupted.
          *
-         * <p>An exception is rethrown and ends this reading, even if the caller catches it. The next reading begins at the last
-         * committed position, so the event isn't skipped.
+         * <p>An exception is rethrown and ends this reading, even if the caller catches it. The next reading begins at
+         * the last committed position, so the event isn't skipped.
          *
          * @param position where to continue after this work; any text, which is never interpreted
          * @param work the event's work
@@ -81,21 +83,24 @@ public interface LeaderStream {
 
         /**
          * Handles one event or a batch, and lets the application set aside an event that fails. The events run in one
-         * transaction, as in {@link #handle(String, Runnable)}. If that rolls back, each event runs again in a transaction of
-         * its own, so work outside the transaction can be repeated.
+         * transaction, as in {@link #handle(String, Runnable)}. If that rolls back, each event runs again in a
+         * transaction of its own, so work outside the transaction can be repeated.
          *
-         * <p>If an event fails alone, {@code setAside} is called after the rollback, in a new transaction that also commits the
-         * event's position. It can store the event, or throw to have it read again. It isn't called for an {@link Error}, for a
-         * failure of the lease or its state, or once the term is ending. Those failures end this reading.
+         * <p>If an event fails alone, {@code setAside} is called after the rollback, in a new transaction that also
+         * commits the event's position. It can store the event, or throw to have it read again. It isn't called for an
+         * {@link Error}, for a failure of the lease or its state, or once the term is ending. Those failures end this
+         * reading.
          *
-         * <p>The default implementation is for test doubles. It knows no transactions, and handles the events one by one.
+         * <p>The default implementation is for test doubles. It knows no transactions, and handles the events one by
+         * one.
          *
          * @param <E> the type of the events
          * @param events in the order of the source; may be empty
          * @param position returns where to continue after an event
          * @param work the work of one event
          * @param setAside receives an event that has failed, and its exception
-         * @throws CancellationException if this reading has ended; the events after the committed position are read again
+         * @throws CancellationException if this reading has ended; the events after the committed position are read
+         *     again
          * @throws IllegalStateException if this thread is already in a transaction or an event
          */
         default <E> void handle(
@@ -112,8 +117,8 @@ public interface LeaderStream {
         }
 
         /**
-         * Reports a keep-alive that moves the position, and commits the position if it has changed. All events before that
-         * position must have been handled.
+         * Reports a keep-alive that moves the position, and commits the position if it has changed. All events before
+         * that position must have been handled.
          *
          * @param position where to continue
          * @throws CancellationException if this reading has ended
@@ -128,16 +133,16 @@ public interface LeaderStream {
         void keepAlive();
 
         /**
-         * Removes a position that the source no longer knows, and logs a warning. Events can be lost or repeated after this, so
-         * the starter never does it by itself. Open the source again, or return from {@link #read}.
+         * Removes a position that the source no longer knows, and logs a warning. Events can be lost or repeated after
+         * this, so the starter never does it by itself. Open the source again, or return from {@link #read}.
          *
          * @throws CancellationException if this reading has ended
          */
         void forgetPosition();
 
         /**
-         * Like {@link #forgetPosition()}, but commits another position in its place. Use it if a stream without a position would
-         * begin somewhere else, such as at the newest event.
+         * Like {@link #forgetPosition()}, but commits another position in its place. Use it if a stream without a
+         * position would begin somewhere else, such as at the newest event.
          *
          * @param replacement where to continue
          * @throws CancellationException if this reading has ended

@@ -1,11 +1,12 @@
 package io.leasehold.spring;
 
 /**
- * This process leads. Published to the application context for every term, before the listener containers are started, so
- * that what listeners of this event prepare is there for the first message. {@link LeaderOnly} calls on other
- * threads wait for the listeners too; after ten seconds they are skipped instead. A listener may call such methods itself.
- * The transactions of a synchronous listener are fenced.
- * A listener of this event that takes long delays the start; one that throws is logged and changes nothing.
+ * Published to the application context when this instance begins to lead. The listener containers start afterwards, so
+ * an event listener can prepare for the first message.
+ *
+ * <p>A slow event listener delays the containers. {@link LeaderOnly} calls on other threads wait for it too, and are
+ * skipped after ten seconds. The event listener may call such methods itself. The transactions of a synchronous
+ * listener are fenced. If a listener throws, the exception is logged and the term continues.
  *
  * <p>Always followed by one {@link LeadershipLost} with the same epoch before the next event of this type, unless the
  * process ends.

@@ -4,10 +4,12 @@ import io.leasehold.SurrenderReason;
 import java.time.Duration;
 
 /**
- * This process stops leading. Published to the application context once for every {@link LeadershipAcquired}, when the
- * surrender begins: the listener containers have been told to stop, and messages may still be in flight. The lease is
- * released only after the listeners of this event have returned, so work that they stop has ended before another begins.
- * If a listener throws, the others are still called. Its work may go on, so the lease expires instead of being released.
+ * Published to the application context when this instance begins to step down, once for every
+ * {@link LeadershipAcquired}. The listener containers have begun to stop, and messages may still be in flight.
+ *
+ * <p>The lease is released only after the event listeners have returned, so they can stop their work before the next
+ * leader begins. If a listener throws, the others are still called. Its work may continue, so the lease expires instead
+ * of being released.
  *
  * @param name the lease's name
  * @param epoch the number of the term that ends

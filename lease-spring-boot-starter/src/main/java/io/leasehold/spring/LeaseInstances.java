@@ -2,17 +2,17 @@ package io.leasehold.spring;
 
 import java.util.Map;
 
-/** All instances of the application, where {@code lease.spread} lets them know each other. */
+/** Lists the instances of the application. This bean exists only with {@code lease.spread}. */
 public interface LeaseInstances {
-    /** How an instance stands to a lease that it leads, or could take over. */
+    /** The readiness of an instance that holds the lease or could take over. */
     String READY = "ready";
 
     /**
-     * How each instance stands to a lease, as this one last saw it. An instance that has crashed is there until its lease would
-     * have expired. Costs no I/O.
+     * Returns the last known readiness of each instance for a lease. A crashed instance stays listed until its ttl has
+     * passed. Needs no I/O.
      *
      * @param lease the lease's name
-     * @return {@link #READY}, or in a few words why the instance couldn't take over, by its holder id
+     * @return for each holder id, {@link #READY} or a short reason why that instance can't take over
      */
     Map<String, String> of(String lease);
 }

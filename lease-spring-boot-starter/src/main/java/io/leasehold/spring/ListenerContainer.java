@@ -16,12 +16,12 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * A listener container that can follow a lease. This class starts and stops any {@link SmartLifecycle}. It relies on the
- * callback of {@link SmartLifecycle#stop(Runnable)} to know when the last message has been handled.
+ * A listener container that can follow a lease. This class starts and stops any {@link SmartLifecycle}. It relies on
+ * the callback of {@link SmartLifecycle#stop(Runnable)} to know when the last message has been handled.
  *
- * <p>A subclass can do more: {@link #holdBack()} puts a guard in front of the container's listener, see {@link #guarded}. It
- * calls {@link #enter()} before each message and {@link #leave()} after it. Messages that arrive without the lease are then
- * refused, and the lease is not released while a message is being handled.
+ * <p>A subclass can also guard each message. It overrides {@link #holdBack()}, and wraps the container's listener with
+ * {@link #guarded}. The guard calls {@link #enter()} before each message and {@link #leave()} after it. Messages that
+ * arrive without the lease are then refused, and the lease is not released while a message is being handled.
  *
  * <p>Thread-safe.
  */
@@ -63,8 +63,8 @@ public class ListenerContainer {
     }
 
     /**
-     * Keeps the context from starting the container, and puts the guard in front of its listener. Called repeatedly, and only for
-     * a container that follows a lease. It has to be idempotent.
+     * Keeps the context from starting the container, and puts the guard in front of its listener. Called repeatedly,
+     * and only for a container that follows a lease. It has to be idempotent.
      */
     protected void holdBack() {
         // SmartLifecycle has no setter for its auto-startup.
@@ -81,11 +81,12 @@ public class ListenerContainer {
     }
 
     /**
-     * Why the container no longer consumes, although the application didn't stop it. The leader polls this method. After a
-     * failure it stops the container if that still runs, and starts it again. After repeated failures it offers the lease to other instances.
+     * Why the container no longer consumes, although the application didn't stop it. The leader polls this method.
+     * After a failure it stops the container if that still runs, and starts it again. After repeated failures it offers
+     * the lease to other instances.
      *
-     * @return the cause, without message contents; null if the container works, recovers by itself, was stopped on purpose, or
-     *     was started again since the failure
+     * @return the cause, without message contents; null if the container works, recovers by itself, was stopped on
+     *     purpose, or was started again since the failure
      */
     protected @Nullable String failure() {
         return null;
@@ -169,10 +170,10 @@ public class ListenerContainer {
     }
 
     /**
-     * Called by the guard before each message. A subclass can report a refused message in the way that its container expects.
-     * It has to call {@link #enter()}.
+     * Called by the guard before each message. A subclass can report a refused message in the way that its container
+     * expects. It has to call {@link #enter()}.
      *
-     * @param arguments what the container has called the listener with
+     * @param arguments the arguments of the listener call
      */
     protected void admit(@Nullable Object... arguments) {
         enter();
@@ -188,28 +189,29 @@ public class ListenerContainer {
     }
 
     /**
-     * To be called after a message has been handled or has failed, on the thread that called {@link #enter()}. For work that
-     * continues on another thread, use {@link #awaitAsWell} and {@link #partOfWork}.
+     * To be called after a message has been handled or has failed, on the thread that called {@link #enter()}. For work
+     * that continues on another thread, use {@link #awaitAsWell} and {@link #partOfWork}.
      */
     public final void leave() {
         gate.leave();
     }
 
     /**
-     * Refuses a message whose listener has failed, if its term drains or has ended, by throwing what {@link #admit} throws.
-     * Returns if the term goes on. To be called while the message still counts as being handled. The guard does this itself.
+     * Turns a listener's failure into a refusal if the term is ending or has ended. It then throws the exception of
+     * {@link #admit}, and otherwise returns normally. Call it while the message still counts as being handled. The
+     * guard calls it automatically.
      *
-     * @param failure what the listener has thrown
-     * @param arguments what the container has called the listener with
+     * @param failure the listener's exception
+     * @param arguments the arguments of the listener call
      */
     protected final void refuseIfTermEnded(Throwable failure, @Nullable Object... arguments) {
         gate.refuseIfTermEnded(failure, () -> admit(arguments));
     }
 
     /**
-     * Counts a message as being handled until a future is complete, whatever thread that is on.
+     * Counts a message as being handled until a future completes, on any thread.
      *
-     * @param handled the rest of the work; to be called between {@link #enter()} and {@link #leave()}
+     * @param handled the rest of the work; pass it between {@link #enter()} and {@link #leave()}
      * @return a future that completes once the message is no longer counted
      */
     public final CompletableFuture<Void> awaitAsWell(CompletableFuture<Void> handled) {
@@ -218,9 +220,9 @@ public class ListenerContainer {
     }
 
     /**
-     * Makes a task part of this thread's work, if it has any: a message, an event, a {@link LeaderOnly} call or the work on a
-     * partition. The task's transactions are then fenced, and its {@code @LeaderOnly} calls throw instead of being skipped. The
-     * work has to wait for the task.
+     * Makes a task part of this thread's work, if it has any: a message, an event, a {@link LeaderOnly} call or the
+     * work on a partition. The task's transactions are then fenced, and its {@code @LeaderOnly} calls throw instead of
+     * being skipped. The work has to wait for the task.
      *
      * @param task the work for another thread
      * @return the task for that thread

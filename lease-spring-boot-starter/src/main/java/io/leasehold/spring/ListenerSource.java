@@ -21,9 +21,9 @@ import org.springframework.context.SmartLifecycle;
 public interface ListenerSource {
 
     /**
-     * The containers that exist now. Called when the context starts and about once a second after that, so that containers
-     * that are registered later are found too. A container has to come with the same {@link SmartLifecycle} each time: with
-     * another one it counts as new, and replaces the old one once that has stopped.
+     * Returns the containers that exist now. The starter calls this method when the context starts, and then about once
+     * a second to find new containers. Use the same {@link SmartLifecycle} for a container in each call. A different
+     * one counts as a new container, which replaces the old one once that has stopped.
      *
      * @return the containers, running or not
      */

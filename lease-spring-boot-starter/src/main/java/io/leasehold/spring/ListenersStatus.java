@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the listener containers that follow a lease stand at one moment. Immutable.
+ * A snapshot of the listener containers that follow a lease. Immutable.
  *
- * @param stage what they are doing
- * @param since for how long
- * @param running the names of those that run
- * @param stopped the names of those that do not
- * @param inFlight how many messages are being handled, and how many calls of {@link LeaderOnly} methods are made
+ * @param stage what the containers are doing
+ * @param since how long they have been in this stage
+ * @param running the names of the running containers
+ * @param stopped the names of the other containers
+ * @param inFlight the number of running messages and {@link LeaderOnly} calls
  * @param startFailure why a container could not be started, or failed later; null once all run
  * @param startFailures how often containers could not be started, or failed later, since the application started
  * @param refusedMessages how many messages were not handled because this process did not hold the lease
@@ -54,15 +54,15 @@ public record ListenersStatus(
     /** What the containers are doing. */
     @SuppressWarnings("deprecation") // For the implements clause, which has no narrower scope.
     public enum Stage implements ListenersStage {
-        /** None runs: this process does not lead. */
+        /** No container runs, because this instance doesn't lead. */
         HELD_BACK,
-        /** The lease has been acquired, and they are starting. */
+        /** This instance has acquired the lease, and the containers are starting. */
         STARTING,
-        /** They have been started. */
+        /** The containers have been started. */
         STARTED,
-        /** A surrender has begun, and they are stopping. */
+        /** The leader is stepping down, and the containers are stopping. */
         STOPPING,
-        /** They are stopping and have used up the drain timeout. */
+        /** The containers are still stopping, although the time allowed for the stop has passed. */
         STOP_NOT_CONFIRMED
     }
 

@@ -4,13 +4,16 @@ import io.leasehold.spring.internal.job.ScheduledRun;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Tells a {@link LeaderOnly} job which time it runs for. A run that is late or repeated gets the same time. Thread-safe. */
+/**
+ * Tells a {@link LeaderOnly} job which time it runs for. A run that is late or repeated gets the same time.
+ * Thread-safe.
+ */
 public final class ScheduledTime {
     private ScheduledTime() {}
 
     /**
-     * The scheduled time of the job that this thread is running. For an interval job without {@link LeaderOnly#catchUp()}, it is
-     * the time of the scheduler's call.
+     * The scheduled time of the job that this thread is running. For an interval job without
+     * {@link LeaderOnly#catchUp()}, it is the time of the scheduler's call.
      *
      * @return empty outside a {@code @LeaderOnly} job, and if the application itself has called the method
      */

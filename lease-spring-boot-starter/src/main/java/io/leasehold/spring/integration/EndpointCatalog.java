@@ -13,9 +13,12 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 
-/** Offers the endpoint beans as containers: each role, each inbound endpoint, and each flow that has an inbound endpoint. */
+/**
+ * Offers the endpoint beans as containers: each role, each inbound endpoint, and each flow that has an inbound
+ * endpoint.
+ */
 final class EndpointCatalog implements ListenerSource {
-    /** Ends the name of the poller behind a {@code Supplier}'s output binding in Spring Cloud Stream. */
+    /** The suffix of the poller's bean name for a {@code Supplier}'s output binding in Spring Cloud Stream. */
     private static final String OUTPUT_BINDING = "_spca";
 
     private final ApplicationContext context;
@@ -30,7 +33,10 @@ final class EndpointCatalog implements ListenerSource {
         return context.getBeansOfType(AbstractEndpoint.class, false, false);
     }
 
-    /** The flows that exist. Spring Cloud Stream defines flows that fail if they are created before their bindings. */
+    /**
+     * Returns only the flows that exist already. The flows of Spring Cloud Stream fail if they are created before their
+     * bindings.
+     */
     static Map<String, IntegrationFlow> flowsOf(ApplicationContext context) {
         SingletonBeanRegistry singletons = (SingletonBeanRegistry) context.getAutowireCapableBeanFactory();
         Map<String, IntegrationFlow> flows = new LinkedHashMap<>();

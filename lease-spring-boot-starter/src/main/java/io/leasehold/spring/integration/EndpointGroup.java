@@ -25,13 +25,13 @@ import org.springframework.integration.endpoint.AbstractPollingEndpoint;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 
 /**
- * Endpoints that follow a lease as one container. They start in the order of their phases. Sources stop first, so that their
- * last messages still find their consumers.
+ * Endpoints that follow a lease as one container. They start in the order of their phases. Sources stop first, so that
+ * their last messages still find their consumers.
  */
 class EndpointGroup extends ListenerContainer implements EndpointContainer {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointGroup.class);
 
-    /** A message that the application never acknowledges keeps a Pub/Sub client from ending for an hour. */
+    /** Limits the wait for a Pub/Sub client, which waits up to an hour for an unacknowledged message. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     private final ApplicationContext context;
@@ -90,10 +90,10 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         return sources.values();
     }
 
-    /** What the user has to ensure, because the guard can't. */
-    List<String> advice() {
+    /** Returns the startup warnings about risks that the guard can't remove. */
+    List<String> warnings() {
         return sources().stream()
-                .map(source -> source.advice(false))
+                .map(source -> source.warning(false))
                 .filter(Objects::nonNull)
                 .toList();
     }
@@ -163,10 +163,10 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     private void stopSources() {
         Map<AbstractPollingEndpoint, Long> paused = new HashMap<>();
         try {
-            // All sources before the first wait: while one of them runs, the group may never be quiet.
+            // Stops all sources before waiting, because a running source could keep the group busy forever.
             for (AbstractEndpoint endpoint : inStopOrder()) {
                 if (endpoint instanceof SourcePollingChannelAdapter poller) {
-                    // Its stop would interrupt the current message.
+                    // Pauses the poller, because a stop would interrupt its current message.
                     paused.put(poller, poller.getMaxMessagesPerPoll());
                     poller.setMaxMessagesPerPoll(0);
                 } else if (InboundEndpoint.isInbound(endpoint)) {
@@ -192,12 +192,15 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         try {
             endpoint.stop();
         } catch (RuntimeException e) {
-            // It still counts as running, and so is stopped again.
+            // The endpoint still counts as running, so the stop is retried.
             LOG.warn("Endpoint {} of listener {} could not be stopped", endpoint.getComponentName(), name(), e);
         }
     }
 
-    /** Otherwise a shutdown could close the connection first, and handled messages would be delivered again. */
+    /**
+     * Waits until the sources have sent their acknowledgements. Otherwise a shutdown could close the connection first,
+     * and handled messages would be delivered again.
+     */
     private void awaitFlush() {
         long timeoutNs = Math.min(
                 FLUSH_TIMEOUT.toNanos(), lease().settings().drainTimeout().toNanos() / 2);

@@ -21,7 +21,7 @@ import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.MessageHandler;
 import org.springframework.messaging.core.DestinationResolutionException;
 
-/** A snapshot of which channel feeds which. It lacks the channels that are chosen at runtime or by application code. */
+/** A snapshot of the links between channels. It omits routes that are chosen at runtime or by application code. */
 final class FlowGraph {
     private static final Logger LOG = LoggerFactory.getLogger(FlowGraph.class);
 

@@ -56,7 +56,7 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
     }
 
     private static void checkGroup(EndpointGroup group, FlowGraph graph, Set<String> following) {
-        Set<String> warnings = new LinkedHashSet<>(group.advice());
+        Set<String> warnings = new LinkedHashSet<>(group.warnings());
         for (AbstractEndpoint endpoint : group.endpoints()) {
             MessageChannel first = InboundEndpoint.channelOf(endpoint);
             if (first != null) {
@@ -85,7 +85,10 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
                 || channel instanceof ReactiveStreamsSubscribableChannel;
     }
 
-    /** A call in a lambda, or by {@code handle(bean, "method")}, is invisible. That the bean was injected is the only sign. */
+    /**
+     * Warns if the method's bean is used by a flow that runs on every instance. A call in a lambda or through
+     * {@code handle(bean, "method")} can't be traced, so this check uses the dependencies between the beans.
+     */
     private void checkCallers(Handler method, HandlerTracer tracer, Set<String> following) {
         if (AnnotatedElementUtils.hasAnnotation(method.method(), Scheduled.class)) {
             return;

@@ -66,7 +66,7 @@ final class HandlerTracer implements HandlerSources {
         if (!endpoints.isEmpty()
                 || isHandlerMethod(handler.method())
                 || (isFunction && MessageHandler.class.isAssignableFrom(handler.type()))) {
-            return namedInstead(handler);
+            return configuredSources(handler);
         }
         skippable.add(handler);
         return List.of();
@@ -165,8 +165,8 @@ final class HandlerTracer implements HandlerSources {
                 .anyMatch(annotation -> AnnotatedElementUtils.hasAnnotation(method, annotation));
     }
 
-    /** Relies on the user to have named the source. */
-    private List<String> namedInstead(Handler handler) {
+    /** Falls back to {@code lease.listeners} for a handler whose source can't be traced. */
+    private List<String> configuredSources(Handler handler) {
         LeaderOnly annotation = AnnotatedElementUtils.findMergedAnnotation(handler.method(), LeaderOnly.class);
         if (annotation == null) {
             annotation = AnnotatedElementUtils.findMergedAnnotation(handler.type(), LeaderOnly.class);

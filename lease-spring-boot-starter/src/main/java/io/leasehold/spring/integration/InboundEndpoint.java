@@ -16,7 +16,7 @@ import org.springframework.integration.gateway.MessagingGatewaySupport;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
 
-/** An adapter or gateway that brings messages in. A subclass knows how its broker takes a message back. */
+/** An inbound adapter or gateway. A subclass knows how to return a message to its broker. */
 class InboundEndpoint {
     private static final String INTEGRATION = "org.springframework.integration.";
     private static final String PUB_SUB = "com.google.cloud.spring.pubsub.integration.inbound.";
@@ -50,7 +50,7 @@ class InboundEndpoint {
                 || endpoint instanceof MessagingGatewaySupport;
     }
 
-    /** Whether it serves the clients or the events of its own instance, which no other instance would receive. */
+    /** Whether the endpoint receives requests or events that reach only this instance. */
     static boolean isLocal(AbstractEndpoint endpoint) {
         return endpoint instanceof MessagingGatewaySupport
                 ? !isFrom(endpoint, "amqp", "jms", "kafka", "redis")
@@ -104,22 +104,22 @@ class InboundEndpoint {
         }
     }
 
-    private void guardOutput(@Nullable MessageChannel channel, Consumer<MessageChannel> place, EndpointGroup group) {
+    private void guardOutput(@Nullable MessageChannel channel, Consumer<MessageChannel> setter, EndpointGroup group) {
         // A reactive channel takes a whole flow at once instead of messages.
         if (channel != null
                 && !(channel instanceof IntegrationChannel)
                 && !(channel instanceof ReactiveStreamsSubscribableChannel)) {
-            place.accept(new IntegrationChannel(group, this, channel));
+            setter.accept(new IntegrationChannel(group, this, channel));
         }
     }
 
-    private void guardErrors(@Nullable MessageChannel channel, Consumer<MessageChannel> place) {
+    private void guardErrors(@Nullable MessageChannel channel, Consumer<MessageChannel> setter) {
         if (channel != null && !(channel instanceof ErrorGuard)) {
-            place.accept(new ErrorGuard(this, channel));
+            setter.accept(new ErrorGuard(this, channel));
         }
     }
 
-    /** Throws if an error message reports a refusal. An error flow that took it would acknowledge the refused message. */
+    /** Throws if an error message reports a refusal, because the error flow would acknowledge the refused message. */
     final void rethrowRefusal(Message<?> error) {
         RuntimeException refusal =
                 error.getPayload() instanceof Throwable failure ? IntegrationChannel.refusalIn(failure) : null;
@@ -138,7 +138,7 @@ class InboundEndpoint {
         raise(refusal);
     }
 
-    /** Throws what makes the source deliver the message again. */
+    /** Throws the exception that makes the source redeliver the message. */
     void raise(RuntimeException refusal) {
         throw refusal;
     }
@@ -146,14 +146,14 @@ class InboundEndpoint {
     /** Called for each message that the endpoint sends. */
     void received(Message<?> message) {}
 
-    /** Offers a message that arrives during or after a stop. Returns whether it went back to the source. */
-    boolean givesBackPrefetched(Message<?> message) {
+    /** Called for a message that arrives during or after a stop. Returns true if it was given back to the source. */
+    boolean tryGiveBackPrefetched(Message<?> message) {
         return false;
     }
 
-    /** What the user has to ensure, because the guard can't. Null for nothing. */
+    /** Returns a startup warning about a risk that the guard can't remove, or null. */
     @Nullable
-    String advice(boolean isBinding) {
+    String warning(boolean isBinding) {
         return isBinding
                 ? "Its binder gets an exception for a refused message. Check that it then delivers the message again"
                 : null;
@@ -172,7 +172,7 @@ class InboundEndpoint {
         return false;
     }
 
-    /** How many prefetched messages it has let through after its stops. */
+    /** The total number of prefetched messages that were passed to the handler during stops. */
     long finishedPrefetched() {
         return 0;
     }

@@ -10,11 +10,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
 
-/** The guard between one inbound endpoint and its channel. It is not in the channel itself, into which others may send as well. */
+/**
+ * The guard between one inbound endpoint and its channel. It wraps the channel instead of intercepting it, because
+ * other senders may share the channel.
+ */
 record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageChannel channel)
         implements MessageChannel {
 
-    /** The exception among the causes that says that this instance doesn't lead. Null for any other failure. */
+    /** Returns the cause that shows that this instance doesn't lead, or null if there is none. */
     static @Nullable RuntimeException refusalIn(Throwable failure) {
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         for (Throwable cause = failure; cause != null && seen.add(cause); cause = cause.getCause()) {
@@ -29,7 +32,7 @@ record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageCh
     @Override
     public boolean send(Message<?> message, long timeout) {
         source.received(message);
-        if ((group.isStopping() || !source.isActive()) && source.givesBackPrefetched(message)) {
+        if ((group.isStopping() || !source.isActive()) && source.tryGiveBackPrefetched(message)) {
             return true;
         }
         try {

@@ -13,10 +13,11 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 
 /**
- * All endpoints of one role of Spring Integration, as one container: they start in the order of their phases and stop in the
- * reverse of it, so that what a source emits finds its consumers there. Spring Integration's own events go with that, in
- * strict pairs and never on a thread of the lease: granted once all have started, revoked once all have stopped. Its role
- * controller hears these events, and would stop all endpoints at once, with messages on their way between them.
+ * All endpoints of one Spring Integration role, as one container.
+ *
+ * <p>It publishes {@link OnGrantedEvent} after all endpoints have started, and a matching {@link OnRevokedEvent} after
+ * all have stopped. An earlier event would make Spring Integration's role controller stop all endpoints while messages
+ * are still passing between them.
  */
 final class IntegrationEndpoints extends EndpointGroup {
     private static final Logger LOG = LoggerFactory.getLogger(IntegrationEndpoints.class);
@@ -63,7 +64,7 @@ final class IntegrationEndpoints extends EndpointGroup {
         }
     }
 
-    /** What an event offers to whoever hears it. */
+    /** The leader context that an event passes to its listeners. */
     private record LeaseContext(LeaderLease lease, String role) implements Context {
 
         @Override
@@ -71,7 +72,7 @@ final class IntegrationEndpoints extends EndpointGroup {
             return lease.isHeld();
         }
 
-        /** Returns before the surrender is over. */
+        /** Steps down without waiting for the work to stop. */
         @Override
         public void yield() {
             lease.stepDown();

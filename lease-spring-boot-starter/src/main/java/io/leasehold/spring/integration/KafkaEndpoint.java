@@ -29,7 +29,7 @@ final class KafkaEndpoint extends InboundEndpoint {
     }
 
     @Override
-    String advice(boolean isBinding) {
+    String warning(boolean isBinding) {
         return "Unless its container has stopImmediate set, a hand-over waits for all polled records, and may repeat them"
                 + (isBinding
                         ? ""

@@ -28,11 +28,12 @@ import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.messaging.Message;
 
 /**
- * The inbound adapter of Google Cloud Pub/Sub. Its stop only closes the stream, and the client goes on delivering up to 1,000
- * prefetched messages. These are nacked. The first reply to a message counts, so the adapter's later ack has no effect.
+ * The inbound adapter of Google Cloud Pub/Sub. Its stop only closes the stream, and the client goes on delivering up to
+ * 1,000 prefetched messages. These are nacked. The first reply to a message counts, so the adapter's later ack has no
+ * effect.
  *
- * <p>Under a dead-letter policy, each nack costs one of at least five delivery attempts. So only a first delivery is nacked, and a
- * later one is handled for as long as a stop may take.
+ * <p>Under a dead-letter policy, each nack uses up a delivery attempt, and there may be only five. A stop therefore
+ * nacks first deliveries, and handles redelivered messages until its time runs out.
  */
 final class PubSubEndpoint extends InboundEndpoint {
     private static final Logger LOG = LoggerFactory.getLogger(PubSubEndpoint.class);
@@ -67,7 +68,7 @@ final class PubSubEndpoint extends InboundEndpoint {
         }
     }
 
-    /** Throws nothing: the adapter would log the contents of the message. */
+    /** Prefers a nack to an exception, after which the adapter would log the contents of the message. */
     @Override
     void giveBack(Message<?> message, RuntimeException refusal) {
         if (!nack(message)) {
@@ -80,7 +81,7 @@ final class PubSubEndpoint extends InboundEndpoint {
         stoppedAtNs.set(null);
     }
 
-    /** Warns before the first hand-over, but only of a prefetch that the application hasn't limited. */
+    /** Warns before the first hand-over if there is a dead-letter policy and the prefetch wasn't lowered. */
     @Override
     void received(Message<?> message) {
         if (!warned.get() && attemptOf(message) > 0 && subscriber != null && prefetch() >= DEFAULT_PREFETCH) {
@@ -89,13 +90,13 @@ final class PubSubEndpoint extends InboundEndpoint {
     }
 
     @Override
-    boolean givesBackPrefetched(Message<?> message) {
+    boolean tryGiveBackPrefetched(Message<?> message) {
         // The application's own stop may have stopped the consumers too.
         if (!group.isStopping()) {
             return nack(message);
         }
         stoppedAtNs.compareAndSet(null, runtime.nowNs());
-        if (attemptOf(message) > 1 && outlastsAMessage(group.followedLease())) {
+        if (attemptOf(message) > 1 && hasTimeForMessage(group.followedLease())) {
             Long sinceNs = stoppedAtNs.get();
             if (sinceNs != null && Duration.ofNanos(runtime.nowNs() - sinceNs).compareTo(timeToFinish()) < 0) {
                 finished.incrementAndGet();
@@ -106,8 +107,8 @@ final class PubSubEndpoint extends InboundEndpoint {
         return nack(message);
     }
 
-    /** A leader that can't renew has only the drain timeout left. */
-    private static boolean outlastsAMessage(LeaderLease lease) {
+    /** Whether the term has time for another message. A leader that can't renew has only the drain timeout left. */
+    private static boolean hasTimeForMessage(LeaderLease lease) {
         Duration remaining = lease.current().map(Lease::remaining).orElse(Duration.ZERO);
         return remaining.compareTo(lease.settings().drainTimeout()) > 0;
     }
@@ -165,7 +166,7 @@ final class PubSubEndpoint extends InboundEndpoint {
 
     @Override
     @Nullable
-    String advice(boolean isBinding) {
+    String warning(boolean isBinding) {
         return seesSubscriber
                 ? null
                 : "A failed subscription isn't noticed. Make the adapter's HealthTrackerRegistry the only bean of that type";
@@ -188,47 +189,47 @@ final class PubSubEndpoint extends InboundEndpoint {
         return current != null && current.state() == State.STOPPING;
     }
 
-    /** The adapter shows its subscriber only to its health registry. */
+    /** Captures the subscriber, which the adapter passes only to its health registry. */
     private final class SubscriberObserver implements HealthTrackerRegistry {
-        private final @Nullable HealthTrackerRegistry next;
+        private final @Nullable HealthTrackerRegistry delegate;
 
-        SubscriberObserver(@Nullable HealthTrackerRegistry next) {
-            this.next = next;
+        SubscriberObserver(@Nullable HealthTrackerRegistry delegate) {
+            this.delegate = delegate;
         }
 
         @Override
         public void addListener(Subscriber started) {
             subscriber = started;
-            if (next != null) {
-                next.addListener(started);
+            if (delegate != null) {
+                delegate.addListener(started);
             }
         }
 
         @Override
         public @Nullable HealthTracker registerTracker(String subscription) {
-            return next == null ? null : next.registerTracker(subscription);
+            return delegate == null ? null : delegate.registerTracker(subscription);
         }
 
         @Override
         public @Nullable HealthTracker registerTracker(ProjectSubscriptionName subscription) {
-            return next == null ? null : next.registerTracker(subscription);
+            return delegate == null ? null : delegate.registerTracker(subscription);
         }
 
         @Override
         public boolean isTracked(ProjectSubscriptionName subscription) {
-            return next != null && next.isTracked(subscription);
+            return delegate != null && delegate.isTracked(subscription);
         }
 
         @Override
         public void processedMessage(ProjectSubscriptionName subscription) {
-            if (next != null) {
-                next.processedMessage(subscription);
+            if (delegate != null) {
+                delegate.processedMessage(subscription);
             }
         }
 
         @Override
         public Collection<HealthTracker> healthTrackers() {
-            return next == null ? List.of() : next.healthTrackers();
+            return delegate == null ? List.of() : delegate.healthTrackers();
         }
     }
 }

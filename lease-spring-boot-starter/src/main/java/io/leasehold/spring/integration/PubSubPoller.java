@@ -24,18 +24,18 @@ import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.Message;
 
 /**
- * The poller of a {@link PubSubMessageSource}. That source keeps the messages of its last fetch, and has no stop. This class gives
- * it one, which nacks them.
+ * The poller of a {@link PubSubMessageSource}. That source buffers the messages of its last fetch, and has no
+ * lifecycle. This class adds a lifecycle that nacks the buffered messages when the poller stops.
  */
 final class PubSubPoller extends InboundEndpoint {
     private static final Logger LOG = LoggerFactory.getLogger(PubSubPoller.class);
 
-    /** A blocking pull can take much longer. Its own thread gives its messages back. */
+    /** How long a stop waits for a running pull. If the pull takes longer, its own thread nacks the messages. */
     private static final Duration PULL_TIMEOUT = Duration.ofSeconds(1);
 
     private final SourcePollingChannelAdapter poller;
     private final PubSubMessageSource source;
-    private final AtomicInteger openNacks = new AtomicInteger();
+    private final AtomicInteger pendingNacks = new AtomicInteger();
 
     /** The source isn't thread-safe. */
     private final ReentrantLock receiving = new ReentrantLock();
@@ -48,22 +48,22 @@ final class PubSubPoller extends InboundEndpoint {
         this.poller = poller;
         this.source = (PubSubMessageSource) source;
         if (this.source.getMaxFetchSize() > 1) {
-            addStop();
+            addLifecycle();
         }
     }
 
-    private void addStop() {
+    private void addLifecycle() {
         ProxyFactory proxy = new ProxyFactory(poller.getMessageSource());
         proxy.addAdvice((MethodInterceptor)
                 call -> call.getMethod().getName().equals("receive") ? receive(call) : call.proceed());
         proxy.addAdvisor(
-                new DefaultIntroductionAdvisor(new DelegatingIntroductionInterceptor(new Stop()), Lifecycle.class));
+                new DefaultIntroductionAdvisor(new DelegatingIntroductionInterceptor(new SourceLifecycle()), Lifecycle.class));
         poller.setSource((MessageSource<?>) proxy.getProxy(source.getClass().getClassLoader()));
     }
 
     @Override
     boolean isFlushing() {
-        return openNacks.get() > 0;
+        return pendingNacks.get() > 0;
     }
 
     private @Nullable Object receive(MethodInvocation call) throws Throwable {
@@ -94,7 +94,10 @@ final class PubSubPoller extends InboundEndpoint {
         }
     }
 
-    /** The source doesn't show what it holds, and pulls again once it is empty. In a cancelled context, gRPC sends no request. */
+    /**
+     * Empties the source's buffer. The source hides the buffer's size, and pulls again once it is empty. The cancelled
+     * gRPC context prevents that pull.
+     */
     private List<Message<?>> takeFetched() {
         List<Message<?>> fetched = new ArrayList<>();
         Context.CancellableContext cancelled = Context.ROOT.withCancellation();
@@ -116,18 +119,18 @@ final class PubSubPoller extends InboundEndpoint {
         return fetched;
     }
 
-    /** Not through the message's callback, which sends no nack in the mode {@code AUTO_ACK}. */
+    /** Nacks the original message, because the acknowledgement callback sends no nack in the mode {@code AUTO_ACK}. */
     @SuppressWarnings("FutureReturnValueIgnored")
     private void nack(Message<?> message) {
         GcpPubSubHeaders.getOriginalMessage(message).ifPresent(original -> {
             CompletableFuture<Void> sent = original.nack();
-            openNacks.incrementAndGet();
+            pendingNacks.incrementAndGet();
             // After a failed nack, the message waits for its deadline.
-            sent.whenComplete((done, failure) -> openNacks.decrementAndGet());
+            sent.whenComplete((done, failure) -> pendingNacks.decrementAndGet());
         });
     }
 
-    /** A pulled message doesn't show whether its subscription has a dead-letter policy. */
+    /** Warns for any subscription, because a pulled message doesn't show whether there is a dead-letter policy. */
     private void warnOfAttempts(int messages) {
         if (messages > 0 && !warned) {
             warned = true;
@@ -140,8 +143,8 @@ final class PubSubPoller extends InboundEndpoint {
         }
     }
 
-    /** The poller calls this, also if the context or the application stops it. */
-    private final class Stop implements Lifecycle {
+    /** The source's lifecycle. The poller calls it on every stop, including one by the context or the application. */
+    private final class SourceLifecycle implements Lifecycle {
         @Override
         public void start() {
             stopped = false;

@@ -11,7 +11,7 @@ final class RabbitEndpoint extends InboundEndpoint {
         super(endpoint);
     }
 
-    /** Requeues even if the container discards or dead-letters failed messages, as the binder's does. */
+    /** Requeues the message even if the container discards or dead-letters failures, as a binder's container does. */
     @Override
     void raise(RuntimeException refusal) {
         throw new ImmediateRequeueAmqpException(refusal);
@@ -19,7 +19,7 @@ final class RabbitEndpoint extends InboundEndpoint {
 
     @Override
     @Nullable
-    String advice(boolean isBinding) {
+    String warning(boolean isBinding) {
         return isBinding
                 ? null
                 : "If it has a retry recoverer, that has to rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost";

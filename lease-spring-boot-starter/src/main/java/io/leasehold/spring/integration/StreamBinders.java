@@ -14,8 +14,8 @@ import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 
 /**
- * Observes the consumer endpoints that binders create. They aren't beans, and a binder shows them only to its one {@link
- * ConsumerEndpointCustomizer}. The application's own customizer is still called.
+ * Captures the consumer endpoints that binders create. They aren't beans, and a binder passes them only to its single
+ * {@link ConsumerEndpointCustomizer}. The application's own customizer is still called.
  */
 final class StreamBinders implements DefaultBinderFactory.Listener {
     private static final ThreadLocal<@Nullable AbstractEndpoint> CREATED = new ThreadLocal<>();

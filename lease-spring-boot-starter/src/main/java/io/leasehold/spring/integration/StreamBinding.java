@@ -15,7 +15,10 @@ import org.springframework.messaging.support.ChannelInterceptor;
 import org.springframework.messaging.support.InterceptableChannel;
 import org.springframework.util.StringUtils;
 
-/** An input binding of Spring Cloud Stream. Its binder creates an endpoint for each destination, possibly after the election. */
+/**
+ * An input binding of Spring Cloud Stream. Its binder creates an endpoint for each destination, possibly after the
+ * election.
+ */
 final class StreamBinding extends EndpointGroup {
     /** Spring Cloud Bus has to reach every instance. */
     private static final String BUS = "springCloudBusInput";
@@ -48,7 +51,7 @@ final class StreamBinding extends EndpointGroup {
         super.holdBack();
     }
 
-    /** Takes over an endpoint that the binder has created. Null if the binder didn't show it. */
+    /** Adds an endpoint that the binder has created. The argument is null if the binder doesn't expose it. */
     void bound(@Nullable AbstractEndpoint endpoint) {
         if (endpoint == null) {
             unsupported = true;
@@ -65,7 +68,10 @@ final class StreamBinding extends EndpointGroup {
         }
     }
 
-    /** After its retries, a binder sends to this channel directly. Its subscribers discard or dead-letter the message. */
+    /**
+     * Guards the binding's error channels. A binder sends to them directly after its last retry, and their subscribers
+     * would discard or dead-letter a refused message.
+     */
     private void guardErrorChannels(InboundEndpoint source) {
         for (String bean : context.getBeanDefinitionNames()) {
             if (bean.endsWith("." + name() + ".errors")
@@ -91,22 +97,22 @@ final class StreamBinding extends EndpointGroup {
     }
 
     @Override
-    List<String> advice() {
-        List<String> advice = new ArrayList<>();
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
         sources().stream()
-                .map(source -> source.advice(true))
+                .map(source -> source.warning(true))
                 .filter(Objects::nonNull)
-                .forEach(advice::add);
+                .forEach(warnings::add);
         if (!StringUtils.hasText(properties.getGroup(name()))) {
-            advice.add(
+            warnings.add(
                     "It has no group. Unless all instances share one subscription, a hand-over loses or repeats messages. Set spring.cloud.stream.bindings."
                             + name() + ".group");
         }
         if (bindings.isReactive(name())) {
-            advice.add(
+            warnings.add(
                     "Its function is reactive. A hand-over doesn't wait for its messages, and can't give them back. Use a function that takes one message");
         }
-        return advice;
+        return warnings;
     }
 
     @Override

@@ -31,7 +31,7 @@ import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Offers the input bindings that Spring Cloud Stream declares at startup as containers. */
+/** Provides a container for each input binding that Spring Cloud Stream declares at startup. */
 final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, SmartApplicationListener {
     private static final Logger LOG = LoggerFactory.getLogger(StreamBindings.class);
 
@@ -133,7 +133,7 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
         return false;
     }
 
-    /** Before the election, so that an application that can't start never leads. */
+    /** Runs before the election, so that an application that can't start never leads. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -166,7 +166,7 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
         }
     }
 
-    /** Before Spring Cloud Stream binds the inputs, which it does again when the context restarts. */
+    /** Starts before Spring Cloud Stream binds the inputs. It binds them again when the context restarts. */
     @Override
     public int getPhase() {
         return Integer.MIN_VALUE;

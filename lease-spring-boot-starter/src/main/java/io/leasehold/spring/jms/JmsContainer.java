@@ -33,7 +33,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
         return Stream.ofNullable(container.getMessageListener());
     }
 
-    /** A container that gives up reconnecting calls its own stop(), which can't be told from the application's call. */
+    /** Doesn't detect a container that gives up reconnecting, because that looks like a stop by the application. */
     @Override
     protected @Nullable String failure() {
         // A stop pauses the consumers too, so the container must run before and after they are counted.
@@ -71,7 +71,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
         }
     }
 
-    /** Without the container's own callback, which it drops when it is started meanwhile. */
+    /** Doesn't use the container's stop callback, which is dropped if the container is started during the stop. */
     @Override
     protected void stop(Runnable whenStopped) {
         container.stop();
@@ -79,7 +79,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
         whenStopped.run();
     }
 
-    /** A consumer thread of a stopped container counts as well: it may be between a listener's return and the commit. */
+    /** Also counts the consumers of a stopped container, because they may not have committed yet. */
     @Override
     protected int inFlight() {
         int handled = super.inFlight();

@@ -21,7 +21,7 @@ import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.jms.listener.MessageListenerContainer;
 import org.springframework.jms.listener.SessionAwareMessageListener;
 
-/** The containers of {@code @JmsListener} methods by their ids, and those that are beans by their names. */
+/** Finds the containers of {@code @JmsListener} methods by id, and container beans by name. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)

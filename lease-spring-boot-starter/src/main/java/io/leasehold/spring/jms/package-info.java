@@ -1,12 +1,12 @@
 /**
  * JMS containers that follow a lease.
  *
- * <p>A message that is refused without the lease is delivered again if the session is transacted, which is the default of
- * Spring Boot, or if the client acknowledges it. The broker counts the attempt. With automatic acknowledgement outside a
- * transaction the message is lost, as after any exception of a listener.
+ * <p>A message that is refused without the lease is delivered again if the session is transacted, which is the default
+ * of Spring Boot, or if the client acknowledges it. The broker counts the attempt. With automatic acknowledgement
+ * outside a transaction the message is lost, as after any exception of a listener.
  *
- * <p>A container that waits for a message notices a stop only after its receive timeout, one second by default. With a drain
- * timeout below that, the lease expires instead of being released.
+ * <p>An idle container notices a stop only after its receive timeout, one second by default. A hand-over waits for
+ * that.
  */
 @NullMarked
 package io.leasehold.spring.jms;

@@ -18,8 +18,8 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
 
 /**
- * A Kafka container with the guard in front of its listener. It is told to stop at once: after the record at hand, instead of
- * after all that the last poll has returned. Nothing else of the container is changed.
+ * A Kafka container with the guard in front of its listener. This class sets {@code stopImmediate}, so that a stop
+ * waits only for the current record, and not for all records of the last poll.
  */
 final class KafkaContainer extends ListenerContainer implements ListenerOwner {
     private final AbstractMessageListenerContainer<?, ?> container;
@@ -105,8 +105,8 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner {
     }
 
     /**
-     * Ends the consumer without a commit. An exception would go to the application's error handler, which may skip the record
-     * or send it elsewhere. Spring Kafka doesn't pass an {@link Error} to that handler.
+     * Ends the consumer without a commit. An exception would go to the application's error handler, which may skip the
+     * record or send it elsewhere. Spring Kafka doesn't pass an {@link Error} to that handler.
      */
     private static final class RefusedRecord extends Error {
         private static final long serialVersionUID = 1L;

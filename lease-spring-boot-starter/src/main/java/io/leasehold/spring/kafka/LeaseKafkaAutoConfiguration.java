@@ -20,7 +20,7 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.GenericMessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
-/** The containers of {@code @KafkaListener} methods by their ids, and those that are beans by their names. */
+/** Finds the containers of {@code @KafkaListener} methods by id, and container beans by name. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)

@@ -20,7 +20,7 @@ import org.springframework.pulsar.listener.MessageListenerContainer;
 import org.springframework.pulsar.listener.PulsarListenerContainerRegistry;
 import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 
-/** The containers of {@code @PulsarListener} methods by their ids, and those that are beans by their names. */
+/** Finds the containers of {@code @PulsarListener} methods by id, and container beans by name. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)

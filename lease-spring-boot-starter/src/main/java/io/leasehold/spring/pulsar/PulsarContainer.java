@@ -52,7 +52,7 @@ final class PulsarContainer extends ListenerContainer implements ListenerOwner {
             Object listener = known.getContainerProperties().getMessageListener();
             if (listener instanceof PulsarRecordMessageListener<?> unguarded && !isGuarded(listener)) {
                 known.setupMessageListener(
-                        guarded(unguarded, proxy -> proxy.addAdvice((MethodInterceptor) this::watch)));
+                        guarded(unguarded, proxy -> proxy.addAdvice((MethodInterceptor) this::recordError)));
             }
         } else if (!warned) {
             warned = true;
@@ -84,8 +84,8 @@ final class PulsarContainer extends ListenerContainer implements ListenerOwner {
         }
     }
 
-    /** An error ends the consumer thread, and the container doesn't notice. */
-    private @Nullable Object watch(MethodInvocation call) throws Throwable {
+    /** Records an {@link Error}, because it ends the consumer thread without the container noticing. */
+    private @Nullable Object recordError(MethodInvocation call) throws Throwable {
         try {
             return call.proceed();
         } catch (Error fatal) {

@@ -13,8 +13,8 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
 
 /**
- * Makes the container pass its channel to the guard of a plain listener. The guard closes the channel to return a message
- * that a retry interceptor would reject. Not final, because the guard is a subclass proxy.
+ * Makes the container pass its channel to the guard of a plain listener. The guard closes the channel to return a
+ * message that a retry interceptor would reject. Not final, because the guard is a subclass proxy.
  */
 class ChannelAwareAdapter extends AbstractAdaptableMessageListener {
     private final MessageListener listener;

@@ -9,7 +9,7 @@ import org.springframework.amqp.rabbit.listener.ListenerContainerConsumerFailedE
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.Lifecycle;
 
-/** Remembers which containers a fatal consumer failure has stopped. Only an event tells this. Safe for use by several threads. */
+/** Records the fatal consumer failure of each container, which Spring AMQP reports only as an event. Thread-safe. */
 final class ConsumerFailures implements ApplicationListener<ListenerContainerConsumerFailedEvent> {
     private final Map<Object, String> failures = Collections.synchronizedMap(new WeakHashMap<>());
 

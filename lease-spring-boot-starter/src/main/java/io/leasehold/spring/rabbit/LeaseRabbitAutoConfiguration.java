@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** The containers of {@code @RabbitListener} methods by their ids, and those that are beans by their names. */
+/** Finds the containers of {@code @RabbitListener} methods by id, and container beans by name. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(AbstractMessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)

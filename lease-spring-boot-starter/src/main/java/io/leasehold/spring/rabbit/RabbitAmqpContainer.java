@@ -15,8 +15,8 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * A container of RabbitMQ's client for AMQP 1.0, with the guard in front of its listener and its interceptors. When it is
- * stopped, the messages that it has fetched and not begun go back to the queue.
+ * A container of RabbitMQ's AMQP 1.0 client, with the guard in front of its listener and its interceptors. A stop
+ * returns the prefetched messages to the queue.
  */
 final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwner {
     private final RabbitAmqpListenerContainer container;
@@ -65,7 +65,7 @@ final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwn
             AsyncListeners.warn(name());
         }
         if (listener instanceof Advised proxy && !proxy.isFrozen()) {
-            // Given a listener, the container would put its interceptors around it a second time.
+            // Changes the existing proxy, because setting a listener would add the interceptors a second time.
             proxy.addAdvice(0, guard());
         } else {
             container.setupMessageListener((MessageListener) guarded(listener));
@@ -84,13 +84,13 @@ final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwn
         }
     }
 
-    /** False as soon as a stop has begun; the container's own answer changes only when it has ended. */
+    /** Returns false as soon as a stop has begun. The container itself counts as running until the stop has ended. */
     @Override
     protected boolean isRunning() {
         return !stopping && container.isRunning();
     }
 
-    /** By the container's own callback: a start before that does nothing. */
+    /** Uses the container's stop callback, because the container ignores a start until then. */
     @Override
     protected void stop(Runnable whenStopped) {
         stopping = true;

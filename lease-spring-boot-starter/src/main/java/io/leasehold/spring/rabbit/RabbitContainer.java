@@ -26,12 +26,11 @@ import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 
 /**
- * A RabbitMQ container with the guard in front of its listener, and once more in front of its interceptors: these may try a
- * message again, or settle it.
+ * A RabbitMQ container with the guard in front of its listener. A second check precedes its interceptors, because they
+ * may retry, acknowledge or reject a message.
  *
- * <p>What a container has fetched beyond the message at hand goes back when it is stopped, instead of being handled one by
- * one: a simple container is told to stop by force, which closes its channel after that message; a direct one gives the
- * others back. Nothing else of the container is changed.
+ * <p>A stop returns the prefetched messages to the queue. A simple container gets {@code forceStop}, which closes its
+ * channel after the current message. In a direct container, the second check requeues them.
  */
 final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(RabbitContainer.class);
@@ -73,12 +72,15 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
             if (listener.isAsyncReplies()) {
                 AsyncListeners.warn(name());
             }
-            container.setMessageListener(guardedAsItIs(listener));
+            container.setMessageListener(guardedProxy(listener));
         }
     }
 
-    /** A container knows an adapter by its class, and asks it who settles a message. So the proxy is a subclass where it can be. */
-    private MessageListener guardedAsItIs(MessageListener listener) {
+    /**
+     * Prefers a subclass proxy. The container recognizes an adapter by its class, and asks the adapter whether the
+     * listener acknowledges messages itself.
+     */
+    private MessageListener guardedProxy(MessageListener listener) {
         try {
             if (listener instanceof AbstractAdaptableMessageListener && !hasFinalMethods(listener.getClass())) {
                 return guarded(listener, proxy -> proxy.setProxyTargetClass(true));
@@ -95,14 +97,14 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         return guarded(listener);
     }
 
-    /** A subclass would run them without the guard, and without the fields of the listener. */
+    /** A subclass proxy would run a final method without the guard, and without the listener's fields. */
     private static boolean hasFinalMethods(Class<?> type) {
         return Stream.of(type.getMethods())
                 .anyMatch(
                         method -> method.getName().startsWith("onMessage") && Modifier.isFinal(method.getModifiers()));
     }
 
-    /** False as soon as a stop has begun; the container's own answer changes only when it has ended. */
+    /** Returns false as soon as a stop has begun. The container itself counts as running until the stop has ended. */
     @Override
     protected boolean isRunning() {
         return container.isActive();
@@ -118,14 +120,14 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         }
     }
 
-    /** Not by the container's own callback, which never comes where a start is still under way. */
+    /** Doesn't use the container's stop callback, which is never called if a start is still in progress. */
     @Override
     protected void stop(Runnable whenStopped) {
         container.stop();
         whenStopped.run();
     }
 
-    /** The consumer threads of a stopped container count as well: one may be between a listener's return and the ack. */
+    /** Also counts the consumers of a stopped container, because they may not have sent their ack yet. */
     @Override
     protected int inFlight() {
         int handled = super.inFlight();
@@ -150,14 +152,17 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         }
     }
 
-    /** Gives back what was fetched before a stop that has begun. */
+    /** Requeues a prefetched message once a stop has begun. */
     private void requireNotStopping() {
         if (!container.isActive()) {
             throw new ImmediateRequeueAmqpException("Listener " + name() + " is being stopped");
         }
     }
 
-    /** Only a quorum queue counts returns. The container shows neither its prefetch nor the queue's limit. */
+    /**
+     * Warns if the first message after a start was returned repeatedly, which only a quorum queue counts. The container
+     * exposes neither its prefetch nor the queue's delivery limit, so they can't be checked at startup.
+     */
     private void warnOfReturns(Message message) {
         if (justStarted.getAndSet(false)
                 && message.getMessageProperties().getHeaders().get("x-delivery-count") instanceof Number returns

@@ -17,19 +17,19 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 import org.springframework.data.redis.stream.Subscription;
 
 /**
- * A container of Redis streams for a lease to guard: every subscription that is made through it is guarded, waited for, and
- * resumed in each term. Safe for use by several threads.
+ * A Redis Streams container that checks the lease before each entry. The leader waits for its subscriptions before it
+ * releases the lease, and resumes them in each term. Thread-safe.
  *
- * <p>Use it as the bean: {@code GuardedStreamMessageListenerContainer.of(StreamMessageListenerContainer.create(connections,
- * options))}. A plain {@link StreamMessageListenerContainer} can follow a lease too, but its entries may be handled after the
- * lease was released, and a subscription that is still reading when the next term begins is not resumed.
+ * <p>Declare the result of {@link #of} as the bean, and subscribe through it. A plain
+ * {@link StreamMessageListenerContainer} can follow a lease too, with two limits. Its entries may be handled after the
+ * lease was released. A subscription that is still reading when the next term begins is not resumed.
  *
- * <p>An entry that is refused because this process does not hold the lease is not acknowledged. A subscription with a
- * consumer leaves it in its group's pending list, where the application has to look for it, as it has to after a crash; one
- * with automatic acknowledgement loses it, and so does one without a consumer in this process, whose read offset is past it.
+ * <p>An entry that is refused without the lease is not acknowledged. With a consumer group, it stays in the pending
+ * list, and the application has to recover it as after a crash. With automatic acknowledgement, the entry is lost.
+ * Without a consumer group, this instance skips the entry, because its read offset has already moved on.
  *
- * <p>By default, every error cancels a subscription: see {@code cancelOnError} of the read request. The leader then restarts
- * the container, and offers the lease after repeated failures.
+ * <p>By default, every error cancels a subscription: see {@code cancelOnError} of the read request. The leader then
+ * restarts the container, and offers the lease after repeated failures.
  *
  * @param <K> the type of the stream's key
  * @param <V> the type of its records
@@ -55,12 +55,12 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
     }
 
     /**
-     * With a guard in front of the listeners that are registered from now on.
+     * Wraps a container. Only listeners that are registered through the result are guarded.
      *
      * @param container the container that reads the streams
      * @param <K> the type of the stream's key
      * @param <V> the type of its records
-     * @return a container to register listeners with, and the bean
+     * @return the container to declare as a bean and to subscribe with
      */
     public static <K, V extends Record<K, ?>> GuardedStreamMessageListenerContainer<K, V> of(
             StreamMessageListenerContainer<K, V> container) {
@@ -70,7 +70,7 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
     @Override
     public Subscription register(StreamReadRequest<K> streamRequest, StreamListener<K, V> listener) {
         StreamSubscriber subscriber = new StreamSubscriber(listener);
-        Subscription subscription = container.register(subscriber.watch(streamRequest), message -> {
+        Subscription subscription = container.register(subscriber.recordingFailures(streamRequest), message -> {
             try {
                 handle(listener, message);
             } catch (Error fatal) {
@@ -88,15 +88,15 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         subscriptions.remove(subscription);
     }
 
-    /** False as soon as it follows a lease. */
+    /** Returns false once this container follows a lease. */
     @Override
     public boolean isAutoStartup() {
         return guard == null && container.isAutoStartup();
     }
 
     /**
-     * Waits up to a second for the subscriptions' threads. A subscription whose thread hasn't begun would miss a stop, and the
-     * next start would give it a second thread.
+     * Waits up to a second for the subscriptions' threads. A subscription whose thread hasn't begun would miss a stop,
+     * and the next start would give it a second thread.
      */
     @Override
     public void start() {
@@ -116,8 +116,7 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
     }
 
     /**
-     * Does not wait for listeners, nor for a read that is blocked; a subscription that is still at it is not resumed by
-     * a start.
+     * Doesn't wait for running listeners or blocked reads. A start doesn't resume a subscription that is still busy.
      */
     @Override
     public void stop() {
@@ -143,7 +142,7 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         return container.getPhase();
     }
 
-    /** From now on its entries are handled only while the lease is held. */
+    /** Installs the guard, so that entries are handled only while the lease is held. */
     void follow(ListenerContainer follower) {
         guard = follower;
     }
@@ -164,14 +163,14 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
                 : null;
     }
 
-    /** How many subscriptions are reading or handling what they have read. */
-    int active() {
+    /** The number of subscriptions that are reading or handling entries. */
+    int activeSubscriptions() {
         return (int)
                 subscriptions.keySet().stream().filter(Subscription::isActive).count();
     }
 
-    /** Ends what a thread pool has begun only after the stop that was to end it. */
-    void cancelStrays() {
+    /** Cancels the subscriptions that missed the stop, because their threads began after it. */
+    void cancelLateSubscriptions() {
         synchronized (lifecycleLock) {
             if (!container.isRunning()) {
                 subscriptions.keySet().stream().filter(Subscription::isActive).forEach(Cancelable::cancel);
@@ -188,7 +187,7 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
         try {
             current.enter();
         } catch (NotHolderException e) {
-            cancelStrays();
+            cancelLateSubscriptions();
             throw e;
         }
         try {

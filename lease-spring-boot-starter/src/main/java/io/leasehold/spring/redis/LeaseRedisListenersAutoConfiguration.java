@@ -18,7 +18,7 @@ import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 
-/** The containers of Redis channels and streams, which are beans, by their names. */
+/** Finds the container beans of Redis channels and streams by bean name. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(RedisMessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)

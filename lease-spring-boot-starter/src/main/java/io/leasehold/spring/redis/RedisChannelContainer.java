@@ -8,8 +8,8 @@ import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 import org.springframework.util.ClassUtils;
 
 /**
- * A container of Redis channels. It has no place for a guard: a message that waits for a thread when the container is stopped
- * is still handled. {@code @LeaderOnly} on the listener method skips such a message.
+ * A container of Redis channels. It can't be guarded, so a message that is queued when the container stops is still
+ * handled. {@code @LeaderOnly} on the listener method skips such a message.
  */
 final class RedisChannelContainer extends ListenerContainer implements OptionalContainer {
     private static final boolean HAS_AUTO_STARTUP_SETTER =
@@ -44,7 +44,7 @@ final class RedisChannelContainer extends ListenerContainer implements OptionalC
         }
     }
 
-    /** Without the container's own callback, which does not always come. */
+    /** Doesn't use the container's stop callback, which isn't always called. */
     @Override
     protected void stop(Runnable whenStopped) {
         container.stop();

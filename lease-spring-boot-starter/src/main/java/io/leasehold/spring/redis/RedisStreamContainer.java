@@ -34,24 +34,24 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
     @Override
     protected void holdBack() {
         container.follow(this);
-        container.cancelStrays();
+        container.cancelLateSubscriptions();
     }
 
-    /** A subscription that was still reading when the container is started again would never be resumed. */
+    /** Waits for all subscriptions, because the next start wouldn't resume one that is still reading. */
     @Override
     protected void stop(Runnable whenStopped) {
         container.stop();
         waitWhile(() -> {
-            container.cancelStrays();
+            container.cancelLateSubscriptions();
             return !container.isRunning() && inFlight() > 0;
         });
         whenStopped.run();
     }
 
-    /** A subscription of a stopped container counts as well: it may have an entry that it has not handed on yet. */
+    /** Also counts the active subscriptions of a stopped container, because they may hold undelivered entries. */
     @Override
     protected int inFlight() {
         int handled = super.inFlight();
-        return container.isRunning() ? handled : Math.max(handled, container.active());
+        return container.isRunning() ? handled : Math.max(handled, container.activeSubscriptions());
     }
 }

@@ -5,7 +5,7 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Cons
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequest;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequestBuilder;
 
-/** The listener of a subscription, and the error that has ended the subscription. Safe for use by several threads. */
+/** The listener of a subscription, and the error that has ended the subscription. Thread-safe. */
 final class StreamSubscriber {
     private final Object listener;
     private volatile @Nullable String failure;
@@ -32,8 +32,10 @@ final class StreamSubscriber {
         failure = null;
     }
 
-    /** Copies a request. The copy reports when an error cancels the subscription, which a subscription doesn't tell. */
-    <K> StreamReadRequest<K> watch(StreamReadRequest<K> request) {
+    /**
+     * Returns a copy of the request that records the error that cancels it. A subscription doesn't expose that error.
+     */
+    <K> StreamReadRequest<K> recordingFailures(StreamReadRequest<K> request) {
         StreamReadRequestBuilder<K> copy = StreamReadRequest.builder(request.getStreamOffset());
         if (request instanceof ConsumerStreamReadRequest<K> ofGroup) {
             copy = copy.consumer(ofGroup.getConsumer()).autoAcknowledge(ofGroup.isAutoAcknowledge());

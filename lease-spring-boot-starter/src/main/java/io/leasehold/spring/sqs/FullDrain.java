@@ -8,13 +8,16 @@ import io.awspring.cloud.sqs.listener.backpressure.BatchAwareBackPressureHandler
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** Outlasts the container's timeout while messages run. The container would interrupt them, and drop their acknowledgements. */
+/**
+ * Extends the container's shutdown timeout while messages are running. Otherwise the container would interrupt them,
+ * and drop their acknowledgements.
+ */
 record FullDrain(BatchAwareBackPressureHandler handler, BooleanSupplier awaitMessages)
         implements BatchAwareBackPressureHandler, IdentifiableContainerComponent {
 
     static void apply(
-            ContainerOptions<?, ?> options, ContainerOptionsBuilder<?, ?> changed, BooleanSupplier awaitMessages) {
-        changed.backPressureHandlerFactory(current -> {
+            ContainerOptions<?, ?> options, ContainerOptionsBuilder<?, ?> builder, BooleanSupplier awaitMessages) {
+        builder.backPressureHandlerFactory(current -> {
             BackPressureHandler handler =
                     options.getBackPressureHandlerFactory().createBackPressureHandler(current);
             return handler instanceof BatchAwareBackPressureHandler known

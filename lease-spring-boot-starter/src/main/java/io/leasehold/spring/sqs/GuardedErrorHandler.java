@@ -9,7 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import org.springframework.core.task.TaskExecutor;
 import org.springframework.messaging.Message;
 
-/** Keeps refused messages from the application's error handler. The container deletes a message if that handler returns. */
+/**
+ * Keeps refused messages from the application's error handler. The container deletes a message if that handler returns.
+ */
 record GuardedErrorHandler<T>(AsyncErrorHandler<T> handler) implements AsyncErrorHandler<T>, TaskExecutorAware {
 
     @Override
@@ -33,7 +35,7 @@ record GuardedErrorHandler<T>(AsyncErrorHandler<T> handler) implements AsyncErro
         }
     }
 
-    /** Tells the guard's refusal from a listener's failure about another lease. */
+    /** Distinguishes the guard's refusal from a listener's exception about another lease. */
     static final class Refusal extends NotHolderException {
         private static final long serialVersionUID = 1L;
 

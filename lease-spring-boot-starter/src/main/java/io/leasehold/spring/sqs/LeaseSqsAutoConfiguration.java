@@ -20,7 +20,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 
-/** The containers of {@code @SqsListener} methods by their ids, and those that are beans by their names. */
+/** Finds the containers of {@code @SqsListener} methods by id, and container beans by name. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(MessageListenerContainer.class)
 @ConditionalOnBean(LeaderLifecycle.class)

@@ -49,7 +49,7 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
                 .map(listener -> listener instanceof Guarded<?> guarded ? guarded.listener() : listener);
     }
 
-    /** Neither options nor listener of a container that runs can be changed; where it may not run it is stopped first. */
+    /** Skips a running container, whose options and listener can't be changed. A later call configures it. */
     @Override
     protected void holdBack() {
         if (container.isRunning()) {
@@ -95,7 +95,7 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         whenStopped.run();
     }
 
-    /** Only in the starter's own stop, because the lease limits no other one. */
+    /** Waits only if the starter is stopping the container, because the lease's timeouts don't limit other stops. */
     private boolean awaitMessages() {
         boolean waits = stopping && inFlight() > 0;
         if (waits) {
@@ -104,7 +104,7 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         return waits;
     }
 
-    /** The application's listener behind the guard; a refused message is one that failed, and is not acknowledged. */
+    /** Guards the application's listener. A refused message counts as failed, and isn't acknowledged. */
     private record Guarded<T>(SqsContainer<T, ?, ?> container, AsyncMessageListener<T> listener)
             implements AsyncMessageListener<T>, TaskExecutorAware {
 
@@ -147,7 +147,7 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
             try {
                 return Objects.requireNonNull(handling.get(), "The listener has returned no future");
             } catch (Throwable e) {
-                // As a failed future the container makes of it what it makes of any failure.
+                // A failed future reaches the container's normal error handling.
                 return CompletableFuture.failedFuture(e);
             }
         }

@@ -1,10 +1,24 @@
 /**
- * Records the runs of {@code @LeaderOnly @Scheduled} methods, and catches up missed ones. Not for applications: it can change in
- * any release.
+ * Records the runs of {@code @LeaderOnly @Scheduled} methods, and catches up missed ones. Not for applications: it can
+ * change in any release.
  *
- * <p>{@code JobConfigurer} puts a {@code JobScheduler} in front of the application's scheduler. That creates a {@code CronJob}, an
- * {@code IntervalJob} or a {@code CatchUpJob} for each schedule. A job passes each {@code ScheduledRun} to the advice of {@code @LeaderOnly},
- * and its {@code JobHistory} keeps the record.
+ * <p>At startup, {@code JobConfigurer} puts a {@code JobScheduler} in front of the application's scheduler. That
+ * creates a {@code CronJob}, an {@code IntervalJob} or a {@code CatchUpJob} for each schedule. To follow one run, read
+ * in this order:
+ *
+ * <ol>
+ *   <li>The scheduler calls the job, which creates a {@code ScheduledRun}. {@code CronJob.run} is the simplest case.
+ *   <li>{@code JobTask.run} calls the bean's proxy, and attaches the run to that invocation.
+ *   <li>{@code LeaderOnlyAdvice.invoke}, in the package {@code leaderonly}, asks {@code Admission} whether the call may
+ *       begin. It skips the call on a standby, or if {@code ScheduledRun.isObsolete}.
+ *   <li>{@code ScheduledRun.attempt} notes the start in {@code JobHistory}, and calls the remaining advice, such as
+ *       {@code @Transactional}.
+ *   <li>Inside that advice, {@code LeaderOnlyAdvice.checkAgain} checks the term again.
+ *       {@code ScheduledRun.invokeMethod} calls the method, and adds the {@code JobRecord} to its transaction.
+ *   <li>{@code JobHistory.end} counts the outcome. If the job is recorded and no transaction has committed the record,
+ *       it writes the record through {@code RecordEntry}.
+ *   <li>The next leader reads the record in {@code JobHistory.beginTerm}. A {@code CatchUpJob} then runs a missed time.
+ * </ol>
  */
 @NullMarked
 package io.leasehold.spring.internal.job;
