@@ -5,14 +5,12 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.SurrenderReason;
 import io.leasehold.spring.internal.container.ContainerRegistry;
-import io.leasehold.spring.internal.container.LazyListeners;
 import io.leasehold.spring.internal.container.ManagedLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
@@ -30,14 +28,17 @@ import org.springframework.core.Ordered;
  * renewed for as long as the context waits. If the work takes longer, the lease isn't released, and another process
  * takes over after the ttl.
  *
- * <p>The result of {@link #holdingBack} has to be a bean of the same context. It finds the containers that follow the
- * lease.
+ * <p>It needs the auto-configured bean {@code leaseFollowers}, which finds the containers that follow the lease.
  */
 public final class LeaderLifecycle
         implements SmartLifecycle, LeaseListener, ApplicationListener<ApplicationContextEvent>, Ordered {
 
     /** Starts after clients and connection factories, and before listener containers. Stops in the reverse order. */
     public static final int PHASE = Integer.MAX_VALUE / 4;
+
+    static {
+        ManagedLease.ACCESSOR.register(LeaderLifecycle.class, LeaderLifecycle::managed);
+    }
 
     private final ManagedLease managed;
 
@@ -70,7 +71,10 @@ public final class LeaderLifecycle
      * @param leases the leases; not resolved before all singletons exist, unless a listener bean is lazy
      * @param sources the listener containers; not resolved before all singletons exist
      * @return a lifecycle that runs in the context's first phase
+     * @deprecated The auto-configuration creates this bean. Without {@code @EnableAutoConfiguration}, use
+     *     {@code @ImportAutoConfiguration(LeaseAutoConfiguration.class)}.
      */
+    @Deprecated
     public static SmartLifecycle holdingBack(
             ApplicationContext context,
             LeaderOnlyPostProcessor leaderOnly,
@@ -78,8 +82,7 @@ public final class LeaderLifecycle
             ObjectProvider<ListenerSource> sources) {
         Supplier<List<ManagedLease>> managed =
                 () -> leases.stream().map(LeaderLifecycle::managed).toList();
-        new LazyListeners((ConfigurableListableBeanFactory) context.getAutowireCapableBeanFactory(), managed).create();
-        return new ContainerRegistry(context, leaderOnly.registry(), managed, sources, ListenerContainer::adapter);
+        return ContainerRegistry.create(context, leaderOnly.registry(), managed, sources);
     }
 
     /** {@return the lease that this object starts and closes} */

@@ -33,6 +33,10 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         implements SmartInitializingSingleton, LeaderOnlyMarker, WorkNotifier {
     private static final long serialVersionUID = 1L;
 
+    static {
+        LeaderOnlyRegistry.ACCESSOR.register(LeaderOnlyPostProcessor.class, LeaderOnlyPostProcessor::registry);
+    }
+
     private final transient LeaseResolver leases;
     private transient @Nullable ConfigurableListableBeanFactory beans;
     private transient @Nullable LeaderOnlyRegistry registry;
@@ -87,18 +91,24 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
      * exist.
      *
      * @param listener called with the term, on the thread of the work and before it
+     * @deprecated This hook was meant for the starter. Put your own advice on the methods or listeners instead.
      */
+    @Deprecated
     @Override
     public void onWork(Consumer<Lease> listener) {
         leases.all().forEach(lease -> lease.onWork(listener));
     }
 
     /**
-     * The term that this thread works for: in a message, an annotated method or a listener of {@link
-     * LeadershipAcquired}.
+     * The term that this thread works for: in a message, an annotated method or a listener of
+     * {@link LeadershipAcquired}.
      *
      * @return null if the thread isn't doing the leader's work
+     * @deprecated This method was meant for the starter. Call {@link io.leasehold.LeaderLease#current()} when the work
+     *     begins, and keep the result.
      */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public @Nullable Lease termAtWork() {
         return LeaderContext.current().term();
     }

@@ -26,6 +26,10 @@ import org.springframework.context.SmartLifecycle;
  * <p>Thread-safe.
  */
 public class ListenerContainer {
+    static {
+        ContainerAdapter.ACCESSOR.register(ListenerContainer.class, ListenerContainer::adapter);
+    }
+
     private final String name;
     private final SmartLifecycle lifecycle;
     private final MessageGate gate;

@@ -8,7 +8,10 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
 import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.container.ContainerRegistry;
 import io.leasehold.spring.internal.container.EarlyStop;
+import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -122,7 +125,11 @@ public final class LeaseAutoConfiguration {
             LeaderOnlyPostProcessor leaderOnly,
             ObjectProvider<LeaderLifecycle> leases,
             ObjectProvider<ListenerSource> sources) {
-        return LeaderLifecycle.holdingBack(context, leaderOnly, leases, sources);
+        return ContainerRegistry.create(
+                context,
+                LeaderOnlyRegistry.ACCESSOR.get(leaderOnly),
+                () -> leases.stream().map(ManagedLease.ACCESSOR::get).toList(),
+                sources);
     }
 
     @Bean

@@ -87,7 +87,7 @@ public final class Admission {
         return preparation;
     }
 
-    /** See {@link WorkNotifier#onWork}. */
+    /** Adds a listener that gets the term before each message and each call, on the thread of that work. */
     public void onWork(Consumer<Lease> listener) {
         onWork.add(listener);
     }

@@ -1,10 +1,14 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.Accessor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /** Gives this package access to the protected methods of a {@code ListenerContainer}, which documents them. */
 public interface ContainerAdapter {
+    /** Gets the object behind a {@code ListenerContainer}. */
+    Accessor<ContainerAdapter> ACCESSOR = new Accessor<>();
+
     String name();
 
     /** Identifies the container. A source creates a new {@code ListenerContainer} for it on each call. */

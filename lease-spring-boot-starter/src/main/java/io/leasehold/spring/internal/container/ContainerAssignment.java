@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +24,6 @@ import org.springframework.context.SmartLifecycle;
 /** Resolves listener names to the containers that exist now, and assigns each to at most one lease. Used once, by one thread. */
 final class ContainerAssignment {
     private final ApplicationContext context;
-    private final Function<ListenerContainer, ContainerAdapter> adapters;
     private final Map<String, ListenerContainer> found = new LinkedHashMap<>();
     private final Set<String> ambiguous = new HashSet<>();
     private final Map<String, ManagedLease> assigned = new LinkedHashMap<>();
@@ -33,10 +31,8 @@ final class ContainerAssignment {
     ContainerAssignment(
             ApplicationContext context,
             List<ListenerSource> sources,
-            List<ManagedLease> leases,
-            Function<ListenerContainer, ContainerAdapter> adapters) {
+            List<ManagedLease> leases) {
         this.context = context;
-        this.adapters = adapters;
         List<ListenerContainer> all = new ArrayList<>();
         sources.forEach(source -> source.containers().forEach(all::add));
         Streams streams = context.getBeanProvider(Streams.class).getIfAvailable();
@@ -163,7 +159,7 @@ final class ContainerAssignment {
 
     private @Nullable ContainerAdapter adapterOf(String name) {
         ListenerContainer container = found.get(name);
-        return container == null ? null : adapters.apply(container);
+        return container == null ? null : ContainerAdapter.ACCESSOR.get(container);
     }
 
     private void add(ManagedLease lease, String name, boolean complete) {
@@ -171,7 +167,8 @@ final class ContainerAssignment {
         if (container != null) {
             lease.group().add(container);
         } else if (context.containsBean(name) && context.isTypeMatch(name, SmartLifecycle.class)) {
-            lease.group().add(adapters.apply(new ListenerContainer(name, context.getBean(name, SmartLifecycle.class))));
+            ListenerContainer bean = new ListenerContainer(name, context.getBean(name, SmartLifecycle.class));
+            lease.group().add(ContainerAdapter.ACCESSOR.get(bean));
         } else if (complete) {
             throw Refusals.listener(
                     "The listener '" + name + "' is to follow the lease '" + lease.name()

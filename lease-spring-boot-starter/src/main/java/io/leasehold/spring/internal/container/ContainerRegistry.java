@@ -2,7 +2,6 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.NamedListeners;
@@ -22,13 +21,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
@@ -59,24 +58,33 @@ public final class ContainerRegistry
     private final LeaderOnlyRegistry leaderOnly;
     private final Supplier<List<ManagedLease>> leases;
     private final ObjectProvider<ListenerSource> sources;
-    private final Function<ListenerContainer, ContainerAdapter> adapters;
     private @Nullable List<ListenerSource> known;
     private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
     private boolean failing;
     private Duration electionTimeout = Duration.ofSeconds(3);
 
-    /** Resolves the leases and the sources only when all singletons exist. */
-    public ContainerRegistry(
+    private ContainerRegistry(
             ApplicationContext context,
             LeaderOnlyRegistry leaderOnly,
             Supplier<List<ManagedLease>> leases,
-            ObjectProvider<ListenerSource> sources,
-            Function<ListenerContainer, ContainerAdapter> adapters) {
+            ObjectProvider<ListenerSource> sources) {
         this.context = context;
         this.leaderOnly = leaderOnly;
         this.leases = leases;
         this.sources = sources;
-        this.adapters = adapters;
+    }
+
+    /**
+     * Creates the registry, and the lazy beans whose listeners follow a lease. The leases are resolved early only for a
+     * lazy listener bean. The sources are resolved when all singletons exist.
+     */
+    public static ContainerRegistry create(
+            ApplicationContext context,
+            LeaderOnlyRegistry leaderOnly,
+            Supplier<List<ManagedLease>> leases,
+            ObjectProvider<ListenerSource> sources) {
+        new LazyListeners((ConfigurableListableBeanFactory) context.getAutowireCapableBeanFactory(), leases).create();
+        return new ContainerRegistry(context, leaderOnly, leases, sources);
     }
 
     /** Sets how long the start of the context waits for the election. */
@@ -237,7 +245,7 @@ public final class ContainerRegistry
             known = sources.orderedStream().toList();
         }
         List<ManagedLease> leases = this.leases.get();
-        ContainerAssignment assignment = new ContainerAssignment(context, known, leases, adapters);
+        ContainerAssignment assignment = new ContainerAssignment(context, known, leases);
         for (ManagedLease lease : leases) {
             assignment.assign(lease, lease.listenerNames());
             assignment.assign(lease, leaderOnly.listenersOf(lease.group().admission()));

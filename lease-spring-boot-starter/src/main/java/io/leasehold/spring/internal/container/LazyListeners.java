@@ -17,17 +17,17 @@ import org.springframework.core.annotation.AnnotationUtils;
  * Creates the lazy beans whose listeners follow a lease. If such a bean were created later, Spring would start its container
  * before it could be held back.
  */
-public final class LazyListeners {
+final class LazyListeners {
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<List<ManagedLease>> leases;
 
-    public LazyListeners(ConfigurableListableBeanFactory beans, Supplier<List<ManagedLease>> leases) {
+    LazyListeners(ConfigurableListableBeanFactory beans, Supplier<List<ManagedLease>> leases) {
         this.beans = beans;
         this.leases = leases;
     }
 
     /** To be called while the singletons are created. */
-    public void create() {
+    void create() {
         for (String name : beans.getBeanDefinitionNames()) {
             BeanDefinition definition = beans.getMergedBeanDefinition(name);
             if (definition.isLazyInit() && definition.isSingleton() && !definition.isAbstract() && follows(name)) {

@@ -7,6 +7,7 @@ import io.leasehold.SurrenderReason;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
+import io.leasehold.spring.internal.Accessor;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ShutdownRenewals;
 import io.leasehold.spring.internal.Waits;
@@ -25,6 +26,9 @@ import org.springframework.context.event.ContextStartedEvent;
 
 /** Runs one lease and its {@link ContainerGroup} in an application context, as {@code LeaderLifecycle} describes. Thread-safe. */
 public final class ManagedLease {
+    /** Gets the object behind a {@code LeaderLifecycle}. */
+    public static final Accessor<ManagedLease> ACCESSOR = new Accessor<>();
+
     // Applications configure this logger by the name of the public type.
     private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.LeaderLifecycle");
 

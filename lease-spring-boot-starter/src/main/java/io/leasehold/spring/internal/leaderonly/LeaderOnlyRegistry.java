@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.Accessor;
 import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.AsyncListeners;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
@@ -23,6 +24,9 @@ import org.springframework.core.env.Environment;
 
 /** The {@link LeaderOnly} methods of an application context, and the containers that deliver messages to them. Thread-safe. */
 public final class LeaderOnlyRegistry {
+    /** Gets the object behind a {@code LeaderOnlyPostProcessor}. */
+    public static final Accessor<LeaderOnlyRegistry> ACCESSOR = new Accessor<>();
+
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnlyRegistry.class);
 
     private final ConfigurableListableBeanFactory beans;
