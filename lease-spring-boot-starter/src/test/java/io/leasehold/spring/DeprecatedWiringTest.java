@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
-import io.leasehold.memory.InMemoryLeaseStore;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.support.FakeContainer;
+import io.leasehold.spring.support.Replica;
+import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -15,14 +18,17 @@ import org.springframework.context.annotation.Bean;
 
 /** The starter doesn't call these methods, but existing applications may. */
 class DeprecatedWiringTest {
-    private final InMemoryLeaseStore store = new InMemoryLeaseStore();
+    private final LeaseStore store = MemoryStores.lease();
     private final FakeContainer orders = new FakeContainer("orders");
 
     @Test
     void holdingBackLetsAContainerFollowTheLease() {
         FakeContainer onStandby = new FakeContainer("orders");
         try (Replica leader = Replica.start(store, context -> context.registerBean("own", OwnWiring.class), orders)) {
-            assertThat(leader.context().getBeanFactory().getBeanDefinition("leaseFollowers").getFactoryBeanName())
+            assertThat(leader.context()
+                            .getBeanFactory()
+                            .getBeanDefinition("leaseFollowers")
+                            .getFactoryBeanName())
                     .isEqualTo("own");
             await().until(orders::isRunning);
 
@@ -47,7 +53,9 @@ class DeprecatedWiringTest {
             List<Lease> notified = new CopyOnWriteArrayList<>();
             processor.onWork(notified::add);
 
-            leader.context().getBean(Work.class).run(() -> assertThat(processor.termAtWork()).isEqualTo(term));
+            leader.context()
+                    .getBean(Work.class)
+                    .run(() -> assertThat(processor.termAtWork()).isEqualTo(term));
 
             assertThat(notified).containsExactly(term);
             assertThat(processor.termAtWork()).isNull();

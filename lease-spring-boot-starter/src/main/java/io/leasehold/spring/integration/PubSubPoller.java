@@ -56,8 +56,8 @@ final class PubSubPoller extends InboundEndpoint {
         ProxyFactory proxy = new ProxyFactory(poller.getMessageSource());
         proxy.addAdvice((MethodInterceptor)
                 call -> call.getMethod().getName().equals("receive") ? receive(call) : call.proceed());
-        proxy.addAdvisor(
-                new DefaultIntroductionAdvisor(new DelegatingIntroductionInterceptor(new SourceLifecycle()), Lifecycle.class));
+        proxy.addAdvisor(new DefaultIntroductionAdvisor(
+                new DelegatingIntroductionInterceptor(new SourceLifecycle()), Lifecycle.class));
         poller.setSource((MessageSource<?>) proxy.getProxy(source.getClass().getClassLoader()));
     }
 

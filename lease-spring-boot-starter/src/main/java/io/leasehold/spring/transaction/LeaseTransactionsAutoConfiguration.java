@@ -1,7 +1,8 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.internal.WorkNotifier;
+import io.leasehold.spring.internal.LeaderOnlyMarker;
 import io.leasehold.state.Transactions;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
@@ -18,7 +19,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Lets commits of the state be part of Spring's transactions. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(TransactionSynchronizationManager.class)
-@ConditionalOnBean(WorkNotifier.class)
+@ConditionalOnBean(LeaderOnlyMarker.class)
 final class LeaseTransactionsAutoConfiguration {
 
     LeaseTransactionsAutoConfiguration() {}
@@ -47,7 +48,8 @@ final class LeaseTransactionsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    static TransactionListener leaseTransactionListener(WorkNotifier work, ConfigurableListableBeanFactory beans) {
-        return new TransactionListener(work, beans);
+    static TransactionListener leaseTransactionListener(
+            ObjectProvider<LeaderLifecycle> leases, ConfigurableListableBeanFactory beans) {
+        return new TransactionListener(leases, beans);
     }
 }

@@ -2,15 +2,17 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.ThreadTransaction;
-import io.leasehold.spring.internal.WorkNotifier;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.state.Transactions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -31,15 +33,15 @@ import org.springframework.util.function.SingletonSupplier;
  * commit of the state on.
  */
 final class TransactionListener implements TransactionExecutionListener, BeanPostProcessor, SmartInitializingSingleton {
-    private final WorkNotifier work;
+    private final ObjectProvider<LeaderLifecycle> leases;
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<Fencing> fencing;
 
     /** Null until all singletons exist. */
     private volatile @Nullable FencingCheck check;
 
-    TransactionListener(WorkNotifier work, ConfigurableListableBeanFactory beans) {
-        this.work = work;
+    TransactionListener(ObjectProvider<LeaderLifecycle> leases, ConfigurableListableBeanFactory beans) {
+        this.leases = leases;
         this.beans = beans;
         // A post-processor must not create other beans early.
         this.fencing = SingletonSupplier.of(() -> beans.getBean(Fencing.class));
@@ -71,7 +73,9 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     @Override
     public void afterSingletonsInstantiated() {
         Singletons.of(TransactionManager.class, beans).existing().forEach(manager -> listenTo(manager.bean()));
-        work.onWork(this::fence);
+        leases.stream()
+                .map(ManagedLease.ACCESSOR::get)
+                .forEach(lease -> lease.group().admission().onWork(this::fence));
         FencingCheck started = beans.getBean(FencingCheck.class);
         started.log();
         check = started;

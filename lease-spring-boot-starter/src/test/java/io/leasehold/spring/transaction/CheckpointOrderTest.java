@@ -352,6 +352,7 @@ class CheckpointOrderTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation")
     void aListenerForTheStartOfWorkDoesNotReplaceTheFence() {
         withTwoManagers(leader -> {
             AtomicInteger calls = new AtomicInteger();

@@ -28,10 +28,7 @@ final class ContainerAssignment {
     private final Set<String> ambiguous = new HashSet<>();
     private final Map<String, ManagedLease> assigned = new LinkedHashMap<>();
 
-    ContainerAssignment(
-            ApplicationContext context,
-            List<ListenerSource> sources,
-            List<ManagedLease> leases) {
+    ContainerAssignment(ApplicationContext context, List<ListenerSource> sources, List<ManagedLease> leases) {
         this.context = context;
         List<ListenerContainer> all = new ArrayList<>();
         sources.forEach(source -> source.containers().forEach(all::add));

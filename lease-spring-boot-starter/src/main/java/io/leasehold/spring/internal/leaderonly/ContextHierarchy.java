@@ -32,8 +32,7 @@ public final class ContextHierarchy {
 
     static boolean inheritsLeases(ConfigurableListableBeanFactory beans) {
         return beans.getParentBeanFactory() instanceof ListableBeanFactory parent
-                && BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
-                                        parent, LeaderOnlyMarker.class, false, false)
+                && BeanFactoryUtils.beanNamesForTypeIncludingAncestors(parent, LeaderOnlyMarker.class, false, false)
                                 .length
                         > 0;
     }
