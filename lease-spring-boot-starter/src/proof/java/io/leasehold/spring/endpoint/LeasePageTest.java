@@ -45,8 +45,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 /** The page of the leases, as a person sees it in a browser. */
 class LeasePageTest {
     private static final Path PICTURES = Path.of("target", "lease-page");
-    /** The picture in the README was made with {@code -Dleasehold.pictured="for 3 min"}. */
-    private static final String PICTURED = System.getProperty("leasehold.pictured", "epoch 7, for");
 
     private static final String HOSTILE = "<img src=x onerror=document.body.remove()>";
 
@@ -90,7 +88,6 @@ class LeasePageTest {
         }
     }
 
-    /** Leaves pictures behind; the README shows one. */
     @Test
     void thePageShowsWhichInstancesCouldTakeOver() throws Exception {
         Files.createDirectories(PICTURES);
@@ -107,7 +104,7 @@ class LeasePageTest {
                 await().untilAsserted(() ->
                         assertThat(browser.text()).contains("host-2 is ready to take over", "host-3 rests"));
                 await().atMost(Duration.ofMinutes(10))
-                        .until(() -> browser.text().contains(PICTURED));
+                        .until(() -> browser.text().contains("epoch 7, for"));
                 for (String colors : List.of("light", "dark")) {
                     browser.picture(1280, 720, colors, PICTURES.resolve("instances-" + colors + "-wide.png"));
                     browser.picture(390, 1100, colors, PICTURES.resolve("instances-" + colors + "-narrow.png"));
@@ -130,7 +127,7 @@ class LeasePageTest {
             browser.open("http://localhost:" + port + "/actuator/lease/ui");
             await().untilAsserted(() -> assertThat(browser.text())
                     .contains("12 partitions on 2 instances", "works on 6")
-                    .containsPattern("(?i)Unconfirmed renewals\\s+0")
+                    .containsPattern("(?i)Unverified renewals\\s+0")
                     .containsPattern("host-1\\s+Partitions (\\d+, ){5}\\d+"));
             browser.picture(1280, 720, "light", PICTURES.resolve("partitions-wide.png"));
             browser.picture(390, 844, "dark", PICTURES.resolve("partitions-narrow.png"));
@@ -186,7 +183,7 @@ class LeasePageTest {
             await().untilAsserted(() -> assertThat(browser.text())
                     .containsPattern(
                             "reports.send\\s+cron 0 0 2 \\* \\* \\*\\s+\\S.*\\d.*\\s+Failed\\s+\\S.*\\d.*\\s+No\\s+20 min")
-                    .containsPattern("reports.collect\\s+fixed delay PT1M\\s+\\S.*\\d.*\\s+Succeeded")
+                    .containsPattern("reports.collect\\s+every 1 min\\s+fixed delay\\s+\\S.*\\d.*\\s+Succeeded")
                     .containsPattern(Pattern.quote(HOSTILE) + "\\s+Reads\\s+\\d+ \\w+\\s+1\\s+0\\s+0\\s+0")
                     .doesNotContain("Only the leader knows"));
             assertThat(browser.run("return document.images.length").asInt()).isZero();
@@ -222,6 +219,68 @@ class LeasePageTest {
                     .contains("stream fakeStream, partition 1 failed"));
             pictureWithoutOverflow(browser, "streams");
             await().untilAsserted(() -> assertThat(browser.text()).contains("Partition 1: work fails"));
+        }
+    }
+
+    @Test
+    void schedulesOfEverySizeAreReadableWhileTheJsonKeepsIsoDurations() throws Exception {
+        try (Browser browser = new Browser(directory);
+                Application leader = start(
+                        "host-1",
+                        "spring.main.sources=" + Working.class.getName() + "," + Intervals.class.getName(),
+                        "lease.ttl=1h",
+                        "lease.listeners=",
+                        "lease.state.path=" + Files.createDirectory(directory.resolve("state")))) {
+            browser.open("http://localhost:" + leader.port() + "/actuator/lease/ui");
+
+            await().untilAsserted(() -> assertThat(browser.text())
+                    .contains(
+                            "every 0.5 ms\nfixed rate",
+                            "every 250 ms\nfixed rate",
+                            "every 1.05 s\nfixed rate",
+                            "every 1 min 30 s\nfixed delay",
+                            "every 1 h 7 ms\nfixed delay",
+                            "every 1 d 12 h\nfixed delay",
+                            "every 400 d\nfixed delay",
+                            "cron 0 0 0 * * *")
+                    .doesNotContainPattern("PT\\d"));
+            assertThat(browser.run("return fetch('/actuator/lease').then(response => response.text())")
+                            .asString())
+                    .contains("fixed rate PT0.25S", "fixed delay PT36H");
+        }
+    }
+
+    static class Intervals {
+        @LeaderOnly
+        @Scheduled(fixedRateString = "PT0.0005S")
+        @Scheduled(fixedRate = 250)
+        @Scheduled(fixedRate = 1050)
+        @Scheduled(fixedDelayString = "90s")
+        @Scheduled(fixedDelay = 3_600_007)
+        @Scheduled(fixedDelayString = "36h")
+        @Scheduled(fixedDelayString = "400d")
+        @Scheduled(cron = "@daily")
+        public void run() {}
+    }
+
+    @Test
+    void durationsInProblemsAndFailuresAreReadableButNamesStay() throws Exception {
+        PartitionedApplication.Work work = new PartitionedApplication.Work();
+        try (Browser browser = new Browser(directory);
+                PartitionedApplication application = PartitionedApplication.start(
+                        PartitionedApplication.newDatabase(),
+                        work,
+                        "spring.main.web-application-type=servlet",
+                        "lease.stuck-after=200ms")) {
+            application.awaitHeld(2);
+            application.partitions().forEach(task -> new Thread(task).start(), partition -> work.hang());
+            browser.open("http://localhost:" + application.port() + "/actuator/lease/ui");
+
+            await().untilAsserted(() -> assertThat(browser.text()).contains("hasn't finished within 200 ms."));
+            String failure = "PT1H.json in /data/PT5M of DEPT1S: no answer within PT2.5S (PT0S left)";
+            assertThat(browser.run("return notes('" + failure + "')[0].textContent")
+                            .asString())
+                    .isEqualTo("PT1H.json in /data/PT5M of DEPT1S: no answer within 2.5 s (0 ms left)");
         }
     }
 
@@ -337,7 +396,7 @@ class LeasePageTest {
     }
 
     @Test
-    void thePageShowsUnconfirmedRenewalsAndTheirStreak() throws Exception {
+    void thePageShowsUnverifiedRenewalsAndTheirStreak() throws Exception {
         Path lease = directory.resolve("lease");
         Path moved = directory.resolve("moved");
         try (Browser browser = new Browser(directory);
@@ -353,12 +412,12 @@ class LeasePageTest {
             await().untilAsserted(
                             () -> assertThat(browser.text())
                                     .containsPattern(
-                                            "(?i)Unconfirmed renewals\\s+(\\d+)\\s+By this instance, since its start; now \\1 in a row"));
+                                            "(?i)Unverified renewals\\s+(\\d+)\\s+By this instance, since its start; now \\1 in a row"));
 
             Files.move(moved, lease);
 
             await().untilAsserted(() -> assertThat(browser.text())
-                    .containsPattern("(?i)Unconfirmed renewals\\s+"
+                    .containsPattern("(?i)Unverified renewals\\s+"
                             + leader.lease().status().unverifiedRenews() + "\\s")
                     .doesNotContain("in a row"));
         }
