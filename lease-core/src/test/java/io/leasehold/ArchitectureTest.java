@@ -45,6 +45,7 @@ class ArchitectureTest {
     private static final String CORE = "io.leasehold";
     private static final String ELECTION = "io.leasehold.internal.election..";
     private static final String FENCED_STATE = "io.leasehold.internal.state..";
+    private static final String PARTITIONS = "io.leasehold.internal.partition..";
     private static final String CRASH = "io.leasehold.internal.crash..";
     private static final String TERM = "io.leasehold.internal.term..";
     private static final String TELEMETRY = "io.leasehold.internal.telemetry..";
@@ -108,7 +109,7 @@ class ArchitectureTest {
             .resideInAnyPackage(STORES)
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(CORE, ELECTION, FENCED_STATE, CRASH, TERM, TELEMETRY)
+            .resideInAnyPackage(CORE, PARTITIONS, ELECTION, FENCED_STATE, CRASH, TERM, TELEMETRY)
             .because(
                     "a store reads and conditionally replaces; who leads is decided by the election, the same for all");
 
@@ -134,13 +135,14 @@ class ArchitectureTest {
             .should()
             .beFreeOfCycles()
             .ignoreDependency(resideInAPackage(CORE), resideInAPackage(INTERNAL))
+            .ignoreDependency(resideInAPackage("io.leasehold.partition"), resideInAPackage(PARTITIONS))
             .because(
                     "each package can be understood alone; the API delegates to the internals, which use its value types");
 
     @ArchTest
     static final ArchRule THE_TOP_PACKAGE_IS_THE_API = classes()
             .that()
-            .resideInAPackage(CORE)
+            .resideInAnyPackage(CORE, "io.leasehold.partition")
             .and()
             .areTopLevelClasses()
             .and()
@@ -153,13 +155,18 @@ class ArchitectureTest {
     static final ArchRule THE_INTERNALS_DO_NOT_USE_THE_ENTRY_POINT = noClasses()
             .that()
             .resideInAPackage(INTERNAL)
+            .and()
+            .resideOutsideOfPackage(PARTITIONS)
             .should()
             .dependOnClassesThat()
-            .areAssignableTo(LeaderLease.class);
+            .areAssignableTo(LeaderLease.class)
+            .because("only the partitions are built on top of whole elections");
 
     @ArchTest
     static final ArchRule THE_INTERNALS_DEPEND_IN_ONE_DIRECTION = layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
+            .layer("partitions")
+            .definedBy(PARTITIONS)
             .layer("election")
             .definedBy(ELECTION)
             .layer("state")
@@ -172,16 +179,18 @@ class ArchitectureTest {
             .definedBy(TERM)
             .layer("tools")
             .definedBy("io.leasehold.internal", "io.leasehold.internal.json")
-            .whereLayer("election")
+            .whereLayer("partitions")
             .mayNotBeAccessedByAnyLayer()
+            .whereLayer("election")
+            .mayOnlyBeAccessedByLayers("partitions")
             .whereLayer("state")
-            .mayOnlyBeAccessedByLayers("election")
+            .mayOnlyBeAccessedByLayers("partitions", "election")
             .whereLayer("crash")
             .mayOnlyBeAccessedByLayers("election")
             .whereLayer("telemetry")
-            .mayOnlyBeAccessedByLayers("election", "state")
+            .mayOnlyBeAccessedByLayers("partitions", "election", "state")
             .whereLayer("term")
-            .mayOnlyBeAccessedByLayers("election", "state", "crash", "telemetry");
+            .mayOnlyBeAccessedByLayers("partitions", "election", "state", "crash", "telemetry");
 
     @ArchTest
     static final ArchRule THE_API_SHOWS_NO_INTERNALS = classes()

@@ -1,5 +1,6 @@
 package io.leasehold.partition;
 
+import io.leasehold.internal.partition.work.OwnedPartition;
 import io.leasehold.state.LeaderState;
 
 /**
@@ -11,11 +12,9 @@ import io.leasehold.state.LeaderState;
  */
 public final class Partition {
     private final OwnedPartition owned;
-    private final PartitionState state;
 
-    Partition(OwnedPartition owned, PartitionState state) {
+    Partition(OwnedPartition owned) {
         this.owned = owned;
-        this.state = state;
     }
 
     /** {@return the partition's number, from 0} */
@@ -48,7 +47,7 @@ public final class Partition {
 
     /** {@return the checkpoints of this partition} They go with it to the next instance. */
     public LeaderState state() {
-        return state;
+        return owned.state();
     }
 
     /**
@@ -68,9 +67,5 @@ public final class Partition {
 
     OwnedPartition owned() {
         return owned;
-    }
-
-    PartitionState fencedState() {
-        return state;
     }
 }

@@ -3,6 +3,15 @@ package io.leasehold.partition;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.partition.Overview;
+import io.leasehold.internal.partition.Poller;
+import io.leasehold.internal.partition.Rebalancer;
+import io.leasehold.internal.partition.member.ConfiguredMemberStore;
+import io.leasehold.internal.partition.member.MemberState;
+import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.work.ForEach;
+import io.leasehold.internal.partition.work.OwnedPartition;
+import io.leasehold.internal.partition.work.Replacements;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -282,7 +291,8 @@ public final class Partitions implements AutoCloseable {
         String id = settings.holderPrefix() + UUID.randomUUID().toString().substring(23);
         Poller next = new Poller(
                 this::setup,
-                setup -> new Rebalancer(setup, () -> new MemberState.Member(id, weight, said.get()), store),
+                setup -> new Rebalancer(
+                        setup, () -> new MemberState.Member(id, weight, said.get()), store, Partition::new),
                 store::close,
                 log);
         Poller before = poller;
@@ -330,7 +340,7 @@ public final class Partitions implements AutoCloseable {
      * @param action what to do; partitions that are to go away meanwhile are left out
      */
     public void forEach(Consumer<Partition> action) {
-        forEach.run(held(), action);
+        forEach.run(owned(), action);
     }
 
     /**
@@ -347,7 +357,11 @@ public final class Partitions implements AutoCloseable {
      *     that partition
      */
     public void forEach(Executor executor, Consumer<Partition> action) {
-        forEach.submit(held(), executor, action);
+        forEach.submit(owned(), executor, action);
+    }
+
+    private List<OwnedPartition> owned() {
+        return held().stream().map(Partition::owned).toList();
     }
 
     /**

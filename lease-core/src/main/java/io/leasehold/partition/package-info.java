@@ -1,9 +1,10 @@
 /**
- * Work in many parts, spread over all instances. One instance at a time works on each part, a partition.
+ * Work in many parts, spread over all instances. One instance at a time works on each part, a partition. Start with
+ * {@link io.leasehold.partition.Partitions}.
  *
- * <p>Each instance holds one lease of its own, its member lease, however many partitions it has. The fenced states of the member
- * leases hold the assignments, which name the owner of each partition. If an instance fails, another one acquires its member
- * lease and transfers the partitions. {@code Rebalancer} shows the algorithm, and {@code docs/protocol.md} has the rules.
+ * <p>Each instance holds one lease of its own, its member lease, however many partitions it has. If an instance fails,
+ * another one acquires its member lease and transfers the partitions. The implementation is in {@code
+ * io.leasehold.internal.partition}.
  */
 @NullMarked
 package io.leasehold.partition;

@@ -1,7 +1,7 @@
 package io.leasehold.mutants;
 
 import io.leasehold.QuietLog;
-import io.leasehold.partition.PartitionHunt;
+import io.leasehold.internal.partition.PartitionHunt;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

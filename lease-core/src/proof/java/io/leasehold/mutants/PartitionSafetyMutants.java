@@ -22,39 +22,39 @@ final class PartitionSafetyMutants {
                         "runner.get(partition) != null"),
                 changed(
                         "AN_EPOCH_IS_USED_AGAIN",
-                        "LostAssignments.java",
+                        "work/LostAssignments.java",
                         "new Assignment(number + 1,",
                         "new Assignment(Math.max(1, number),"),
-                changed("CHECKPOINTS_STAY_BEHIND", "AssignmentWriter.java", "entries.putAll(checkpoints);", ""),
+                changed("CHECKPOINTS_STAY_BEHIND", "plan/AssignmentWriter.java", "entries.putAll(checkpoints);", ""),
                 changed(
                         "OLD_CHECKPOINTS_COME_BACK",
-                        "AssignmentWriter.java",
+                        "plan/AssignmentWriter.java",
                         "removeCheckpoints(partition); entries.putAll",
                         "entries.putAll"),
                 changed(
                         "OWN_CHECKPOINTS_ARE_WRITTEN_AGAIN",
-                        "AssignmentWriter.java",
+                        "plan/AssignmentWriter.java",
                         "if (view.writerOf(partition) != term.member()) {",
                         "if (true) {"),
                 changed(
                         "THE_WORK_BEGINS_BEFORE_THE_ASSIGNMENT_IS_WRITTEN",
-                        "AssignmentWriter.java",
+                        "plan/AssignmentWriter.java",
                         "commit(term, entries, removals); } return taken;",
                         "try { commit(term, entries, removals); } catch (RuntimeException e) {} } return" + " taken;"),
                 changed(
                         "A_TRANSFER_IS_SETTLED_WHILE_EARLIER_COMMITS_GO_ON",
-                        "PendingAssignments.java",
+                        "member/PendingAssignments.java",
                         "Set.copyOf(running)",
                         "Set.of()"),
                 changed(
                         "A_TRANSFER_THAT_MAY_HAVE_BEEN_READ_IS_NOT_REPEATED",
-                        "PendingAssignments.java",
+                        "member/PendingAssignments.java",
                         "new HashMap<>(assignments);",
                         "new HashMap<>(entries.keySet().stream().anyMatch(key ->"
                                 + " key.startsWith(\"partition.\")) ? Map.of() : assignments);"),
                 changed(
                         "A_SETTLED_TRANSFER_IS_REPEATED",
-                        "AssignmentWriter.java",
+                        "plan/AssignmentWriter.java",
                         "term.pending().settle(transfers.keySet());",
                         ""),
                 changed(
@@ -64,70 +64,70 @@ final class PartitionSafetyMutants {
                         "!partition.stays()"),
                 changed(
                         "A_FAILED_END_COUNTS_AS_A_STOP",
-                        "PartitionRunner.java",
+                        "work/PartitionRunner.java",
                         "} finally { partition.advance(Stage.ENDING, Stage.RUNNING);",
                         "} finally { partition.advance(Stage.ENDING, Stage.STOPPED);"),
                 changed(
                         "A_PARTITION_MOVES_THAT_CAN_COMMIT",
-                        "PartitionRunner.java",
+                        "work/PartitionRunner.java",
                         "partition.seal(); partition.advance(Stage.ENDING, Stage.STOPPED); setup",
                         "partition.advance(Stage.ENDING, Stage.STOPPED); setup"),
                 changed(
                         "A_STOPPED_PARTITION_IS_FORGOTTEN_BEFORE_ITS_TRANSFER",
-                        "PartitionRunner.java",
+                        "work/PartitionRunner.java",
                         "return partition.stays() && !partition.term().isSurrendering()",
                         "return !partition.term().isSurrendering()"),
                 changed("A_TERM_ENDS_BEFORE_ITS_WORK", "Rebalancer.java", "runner.endAll(term);", ""),
                 changed(
                         "THE_OWN_STATE_IS_READ_LIKE_OTHERS",
-                        "MemberReader.java",
+                        "member/MemberReader.java",
                         "term.state().acknowledged()",
                         "lease.readState()"),
                 changed(
                         "A_TERM_TAKES_THOUGH_ITS_STATE_IS_UNREADABLE",
-                        "MemberReader.java",
+                        "member/MemberReader.java",
                         "terms.remove(member);",
                         ""),
                 changed(
                         "THE_LAST_ASSIGNMENT_COUNTS_NOT_THE_HIGHEST",
-                        "View.java",
+                        "member/View.java",
                         "assignment.number() > newest[partition].number()",
                         "assignment.number() > 0"),
                 changed(
                         "WORK_BEGINS_THOUGH_IT_HAS_STOPPED",
-                        "PartitionRunner.java",
+                        "work/PartitionRunner.java",
                         "if (partition.isEnding() || !partition.advance(Stage.OPENING, Stage.BEGINNING)) {",
                         "if (!partition.advance(Stage.OPENING, Stage.BEGINNING) && partition.epoch() < 0) {"),
                 changed(
                         "A_COMMIT_THAT_HAD_BEGUN_PASSES_THE_SEAL",
-                        "PartitionState.java",
+                        "work/PartitionState.java",
                         "if (!commits.tryBegin()) {",
                         "if (!commits.tryBegin() && partition.epoch() < 0) {"),
-                changed("A_CLOSED_GATE_LETS_IN", "../internal/InFlight.java", "if (closed) { return false; }", ""),
+                changed("A_CLOSED_GATE_LETS_IN", "../InFlight.java", "if (closed) { return false; }", ""),
                 changed(
                         "A_GATE_CLOSES_ON_WHAT_IS_INSIDE",
-                        "../internal/InFlight.java",
+                        "../InFlight.java",
                         "closed = true; awaitNone();",
                         "closed = true;"),
                 changed(
                         "A_STATE_IS_READ_THAT_NOBODY_HAS_SEEDED",
-                        "ElectedMemberLease.java",
+                        "member/ElectedMemberLease.java",
                         "if (head.newest().epoch() != head.epoch()) {",
                         "if (head.epoch() < 0) {"),
                 changed(
                         "A_STATE_IS_READ_WHILE_IT_IS_OPENED",
-                        "ElectedMemberLease.java",
+                        "member/ElectedMemberLease.java",
                         "if (openEpoch() != before) {",
                         "if (before < 0) {"),
                 changed("ANOTHER_COUNT_IS_IGNORED", "Rebalancer.java", "return other == 0;", "return true;"),
                 changed(
                         "A_COUNT_THAT_IS_NOT_STORED_IS_IGNORED",
-                        "View.java",
+                        "member/View.java",
                         "state.count() != 0 ? state.count() : assigned",
                         "state.count()"),
                 changed(
                         "A_COUNT_OF_THE_PREVIOUS_HOLDER_IS_BELIEVED",
-                        "MemberState.java",
+                        "member/MemberState.java",
                         "offerIsStale ? 0 :",
                         "false ? 0 :"));
     }
@@ -136,17 +136,17 @@ final class PartitionSafetyMutants {
         return List.of(
                 changed(
                         "THE_SEARCH_ENDS_AT_A_DELETED_LEASE",
-                        "MemberLeases.java",
+                        "member/MemberLeases.java",
                         "include(store.highestMember());",
                         "include(0);"),
                 changed(
                         "THE_SEARCH_CROSSES_ONLY_ONE_GAP",
-                        "ConfiguredMemberStore.java",
+                        "member/ConfiguredMemberStore.java",
                         "found = highestAfter(highest)",
                         "found = 0"),
                 changed(
                         "A_DELETED_OWNER_IS_NOT_TAKEN_OVER",
-                        "MemberReader.java",
+                        "member/MemberReader.java",
                         "leases.include(view.highestOwner())",
                         "false"),
                 changed(
@@ -156,7 +156,7 @@ final class PartitionSafetyMutants {
                         "true"),
                 changed(
                         "A_LEASE_IS_FREED_BEFORE_ITS_TRANSFERS_ARE_TAKEN",
-                        "View.java",
+                        "member/View.java",
                         "owners.get(member) || authors.get(member)",
                         "owners.get(member)"),
                 changed(
@@ -171,42 +171,42 @@ final class PartitionSafetyMutants {
                         "false &&"),
                 changed(
                         "A_LOST_ASSIGNMENT_IS_NOT_WAITED_OUT",
-                        "LostAssignments.java",
+                        "work/LostAssignments.java",
                         "setup.nowNs() - loss.sinceNs < setup.ttlNs()",
                         "false"),
                 changed(
                         "A_LOST_ASSIGNMENT_IS_NOT_REMEMBERED",
-                        "LostAssignments.java",
+                        "work/LostAssignments.java",
                         "remember(partition, view.assignment(partition));",
                         ""),
                 changed(
                         "A_LOST_RECORD_LAYOUT_IS_NOT_REMEMBERED",
-                        "LostAssignments.java",
+                        "work/LostAssignments.java",
                         "known.opened() > visible.opened() ?",
                         "false ?"),
                 changed(
                         "THE_EPOCH_OF_A_RECORD_IS_IGNORED",
-                        "LostAssignments.java",
+                        "work/LostAssignments.java",
                         "loss == null ? 0 : loss.epoch",
                         "0"),
                 changed(
                         "A_RECORD_THAT_IS_AHEAD_IS_NOT_WAITED_OUT",
-                        "PartitionRecord.java",
+                        "work/PartitionRecord.java",
                         "head.epoch() >= owned.epoch()",
                         "false"),
                 changed(
                         "A_MISSING_RECORD_COUNTS_AS_EMPTY",
-                        "PartitionRecord.java",
+                        "work/PartitionRecord.java",
                         "owned.layout() == Layout.RECORD && replacement == null",
                         "false"),
                 changed(
                         "AN_EMPTY_RECORD_IS_NOT_LOST",
-                        "PartitionRecord.java",
+                        "work/PartitionRecord.java",
                         "hasToExist && session.entries().isEmpty()",
                         "false"),
                 changed(
                         "AN_EDIT_OF_AN_IDLE_RECORD_IS_IGNORED",
-                        "RecordVerifier.java",
+                        "work/RecordVerifier.java",
                         "!stored.equals(record.state().acknowledged())",
                         "false"),
                 changed("A_RECORD_IS_NEVER_CONFIRMED", "Rebalancer.java", "writer::confirmRecord", "partition -> {}"),
@@ -215,8 +215,12 @@ final class PartitionSafetyMutants {
                         "Rebalancer.java",
                         "verifier.verifyIfDue(runner.all());",
                         ""),
-                changed("A_FAILED_TRANSACTION_CAUSES_NO_CHECK", "PartitionState.java", "partition.joinFailed();", ""),
-                changed("A_FENCED_PARTITION_IS_STILL_HELD", "PartitionRunner.java", "partition.revoke();", ""),
+                changed(
+                        "A_FAILED_TRANSACTION_CAUSES_NO_CHECK",
+                        "work/PartitionState.java",
+                        "partition.joinFailed();",
+                        ""),
+                changed("A_FENCED_PARTITION_IS_STILL_HELD", "work/PartitionRunner.java", "partition.revoke();", ""),
                 changed("OLD_COPIES_OF_CHECKPOINTS_STAY", "Rebalancer.java", "writer.removeTransferred();", ""),
                 changed(
                         "OLD_COPIES_ARE_REMOVED_AT_ONCE",
@@ -238,37 +242,37 @@ final class PartitionSafetyMutants {
                         "Rebalancer.java",
                         "setup.wantsRecords() || view.usesRecords()",
                         "setup.wantsRecords()"),
-                changed("RUNNING_WORK_NEVER_SWITCHES", "TransferPlanner.java", "runs && movesToRecords", "false"),
+                changed("RUNNING_WORK_NEVER_SWITCHES", "plan/TransferPlanner.java", "runs && movesToRecords", "false"),
                 changed(
                         "CHECKPOINTS_ARE_NOT_COPIED",
-                        "PartitionRecord.java",
+                        "work/PartitionRecord.java",
                         "fill(state, owned.inherited());",
                         "fill(state, Map.of());"),
                 changed(
                         "CHECKPOINTS_ARE_COPIED_AGAIN",
-                        "PartitionRecord.java",
+                        "work/PartitionRecord.java",
                         "else if (session.entries().isEmpty())",
                         "else if (owned.layout() == Layout.MOVING)"),
-                changed("A_RECORD_CAN_BE_EMPTY_AGAIN", "PartitionRecord.java", "entries.put(IN_USE, \"\");", ""),
+                changed("A_RECORD_CAN_BE_EMPTY_AGAIN", "work/PartitionRecord.java", "entries.put(IN_USE, \"\");", ""),
                 changed(
                         "A_TRANSFER_FORGETS_THE_LAYOUT",
-                        "Assignment.java",
+                        "member/Assignment.java",
                         "owner, layout, opened);",
                         "owner, Layout.SHARED, 0);"),
                 changed(
                         "AN_OLD_RELEASE_UNDERSTANDS_THE_SWITCH",
-                        "AssignmentWriter.java",
+                        "plan/AssignmentWriter.java",
                         "entries.put(MemberState.assignmentKey(partition), next.toString());",
                         "entries.put(MemberState.assignmentKey(partition), next.number() + \" \" +"
                                 + " next.member());"),
                 changed(
                         "AN_OLD_INSTANCE_GETS_RECORDS",
-                        "Instances.java",
+                        "plan/Instances.java",
                         "supportsRecords || !view.usesRecords()",
                         "true"),
                 changed(
                         "AN_OFFER_OUTLIVES_ITS_TERM",
-                        "Instances.java",
+                        "plan/Instances.java",
                         "offer.epoch() == heartbeats.epoch(lease)",
                         "true"));
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.LogCapture;
+import io.leasehold.internal.partition.member.ConfiguredMemberStore;
 import io.leasehold.s3.FakeS3;
 import io.leasehold.s3.S3Stores;
 import io.leasehold.store.LeaseStoreException;

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /** Instances with real threads and elections, on stores in memory. No lease expires. */
-final class MemoryCluster implements AutoCloseable {
+public final class MemoryCluster implements AutoCloseable {
     static final int COUNT = 8;
     static final Duration LONG = Duration.ofSeconds(60);
 
@@ -44,7 +44,7 @@ final class MemoryCluster implements AutoCloseable {
         return start(new Partitions.Handler() {});
     }
 
-    Partitions.Stores stores(String name) {
+    public Partitions.Stores stores(String name) {
         return stores.computeIfAbsent(
                 name, unused -> new Partitions.Stores(MemoryStores.lease(), MemoryStores.state()));
     }

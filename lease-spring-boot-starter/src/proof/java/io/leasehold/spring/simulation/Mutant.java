@@ -47,7 +47,7 @@ enum Mutant {
             Platform.H2,
             List.of(FOR_EACH, THROW_ERROR),
             core(
-                    "partition/ForEach",
+                    "internal/partition/work/ForEach",
                     "catch (Throwable e) { if (failure == null)",
                     "catch (RuntimeException e) { if (failure == null)")),
     A_CALL_ON_ANOTHER_THREAD_IS_SKIPPED(

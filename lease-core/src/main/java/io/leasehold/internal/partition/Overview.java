@@ -1,0 +1,56 @@
+package io.leasehold.internal.partition;
+
+import io.leasehold.internal.partition.member.View;
+import io.leasehold.internal.partition.plan.Instances;
+import io.leasehold.internal.partition.plan.Instances.Instance;
+import io.leasehold.partition.Partitions;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the last poll has shown, for the status and the log.
+ *
+ * @param view null before the first poll
+ * @param unsupported see {@link Instances#unsupported()}
+ * @param stateFailure see {@link Partitions#stateFailure()}
+ */
+public record Overview(
+        @Nullable View view,
+        int share,
+        int free,
+        Map<String, List<Integer>> instances,
+        Map<String, String> notes,
+        List<Integer> unsupported,
+        @Nullable String stateFailure) {
+
+    public static Overview beforeFirstPoll(int count) {
+        return new Overview(null, 0, count, Map.of(), Map.of(), List.of(), null);
+    }
+
+    /** @param abandoned the member leases whose partitions are free, although their holder may not be silent yet */
+    public static Overview of(
+            View view, Instances instances, Set<Integer> abandoned, int share, @Nullable String stateFailure) {
+        Map<String, List<Integer>> partitions = instances.partitions();
+        partitions.replaceAll((instance, numbers) -> numbers.stream()
+                .filter(partition ->
+                        !abandoned.contains(view.assignment(partition).member()))
+                .toList());
+        return new Overview(
+                view,
+                share,
+                view.count() - partitions.values().stream().mapToInt(List::size).sum(),
+                partitions,
+                instances.all().stream()
+                        .collect(Collectors.toMap(
+                                Instance::id, instance -> instance.member().note())),
+                instances.unsupported(),
+                stateFailure);
+    }
+
+    boolean usesRecords() {
+        return view != null && view.usesRecords();
+    }
+}

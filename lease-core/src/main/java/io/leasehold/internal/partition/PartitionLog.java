@@ -1,0 +1,113 @@
+package io.leasehold.internal.partition;
+
+import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.partition.Partition;
+import io.leasehold.partition.PartitionProblem;
+import io.leasehold.partition.PartitionProblem.Kind;
+import io.leasehold.partition.Partitions;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs each change between two polls once, with one line for all partitions that it affects. Used by one thread. */
+final class PartitionLog {
+    private static final int MOST_NAMED = 100;
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final Setup setup;
+    private final Logger ownership;
+    private final Map<Kind, Set<Integer>> problems = new EnumMap<>(Kind.class);
+    private final FailureCauses stateFailures = new FailureCauses();
+    private Overview overview;
+    private List<Integer> seen = List.of();
+    private List<Integer> logged = List.of();
+    private long seenSinceNs;
+
+    /** @param ownership receives the lines about which partitions this instance has */
+    PartitionLog(Setup setup, Logger ownership) {
+        this.setup = setup;
+        this.ownership = ownership;
+        this.overview = Overview.beforeFirstPoll(setup.count());
+    }
+
+    void update(Rebalancer rebalancer) {
+        logHeld(rebalancer.held().stream().map(Partition::number).toList());
+        logProblems(rebalancer.problems());
+        logOverview(rebalancer.overview());
+    }
+
+    /** Waits until no more changes seem to come. */
+    private void logHeld(List<Integer> held) {
+        if (!held.equals(seen)) {
+            seen = held;
+            seenSinceNs = setup.nowNs();
+        } else if (!held.equals(logged) && setup.nowNs() - seenSinceNs >= setup.pollNs()) {
+            logged = held;
+            String numbers = held.isEmpty() || held.size() > MOST_NAMED ? "" : ": " + held;
+            ownership.info(
+                    "{}: this instance works on {} of {} partitions{}",
+                    setup.name(),
+                    held.size(),
+                    setup.count(),
+                    numbers);
+        }
+    }
+
+    private void logProblems(List<PartitionProblem> now) {
+        boolean hadProblems = problems.values().stream().anyMatch(numbers -> !numbers.isEmpty());
+        for (Kind kind : Kind.values()) {
+            List<PartitionProblem> ofKind =
+                    now.stream().filter(problem -> problem.kind() == kind).toList();
+            Set<Integer> known = problems.getOrDefault(kind, Set.of());
+            List<PartitionProblem> added = ofKind.stream()
+                    .filter(problem -> !known.contains(problem.partition()))
+                    .toList();
+            if (!added.isEmpty()) {
+                LOG.warn("{}, {}: {}", setup.name(), name(added), added.get(0).description());
+            }
+            problems.put(kind, ofKind.stream().map(PartitionProblem::partition).collect(Collectors.toSet()));
+        }
+        if (hadProblems && now.isEmpty()) {
+            LOG.info("{}: no partition has a problem here any more", setup.name());
+        }
+    }
+
+    private static String name(List<PartitionProblem> problems) {
+        String numbers = problems.stream()
+                .limit(MOST_NAMED)
+                .map(problem -> String.valueOf(problem.partition()))
+                .collect(Collectors.joining(", "));
+        int more = problems.size() - MOST_NAMED;
+        return (problems.size() == 1 ? "partition " : "partitions ")
+                + numbers
+                + (more > 0 ? " and " + more + " more" : "");
+    }
+
+    private void logOverview(Overview now) {
+        if (now.usesRecords() && overview.view() != null && !overview.usesRecords()) {
+            ownership.info("{}: each partition keeps its checkpoints in a record of its own", setup.name());
+        }
+        for (int member : now.unsupported()) {
+            if (!overview.unsupported().contains(member)) {
+                LOG.warn(
+                        "{}: the holder of the lease {}-{} doesn't work on its partitions. If it is of a release without"
+                                + " partition records, stop it or upgrade it",
+                        setup.name(),
+                        setup.name(),
+                        member);
+            }
+        }
+        String stateFailure = now.stateFailure();
+        if (stateFailure == null) {
+            stateFailures.end();
+        } else if (stateFailures.isNews(stateFailure)) {
+            LOG.error("{}: some partitions can't be taken over. {}", setup.name(), stateFailure);
+        }
+        overview = now;
+    }
+}

@@ -1,0 +1,158 @@
+package io.leasehold.internal.partition;
+
+import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.Workers;
+import io.leasehold.internal.partition.member.MemberLeases;
+import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.work.Replacements;
+import io.leasehold.partition.Partitions;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The thread that polls for one {@link Rebalancer}, from a start to the close. */
+public final class Poller {
+    /** A poll may fail while another instance begins a term. */
+    private static final int POLLS_BEFORE_WARNING = 3;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final Thread thread = Workers.daemons("lease-partitions").newThread(() -> Workers.repeat(this::round));
+
+    /** The permit of the thread isn't enough, because any wait within a poll can use it up. */
+    private final AtomicBoolean requested = new AtomicBoolean();
+
+    private final Setup setup;
+    private final Rebalancer rebalancer;
+    private final Runnable closeStores;
+    private final PartitionLog log;
+    private final FailureCauses causes = new FailureCauses();
+    private volatile @Nullable String failure;
+    private volatile boolean stopped;
+    private int failures;
+    private long failingSinceNs;
+
+    /** @param setups is given the callback that requests a poll */
+    public Poller(
+            Function<Runnable, Setup> setups,
+            Function<Setup, Rebalancer> rebalancers,
+            Runnable closeStores,
+            Logger ownership) {
+        this.setup = setups.apply(this::requestPoll);
+        this.rebalancer = rebalancers.apply(setup);
+        this.closeStores = closeStores;
+        this.log = new PartitionLog(setup, ownership);
+    }
+
+    public Rebalancer rebalancer() {
+        return rebalancer;
+    }
+
+    /** Why the last polls have failed; null if they haven't. */
+    public @Nullable String failure() {
+        return failure;
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    private void requestPoll() {
+        requested.set(true);
+        LockSupport.unpark(thread);
+    }
+
+    private boolean round() {
+        if (stopped) {
+            return false;
+        }
+        requested.set(false);
+        try {
+            rebalancer.poll();
+            succeeded();
+        } catch (Throwable e) {
+            failed(e);
+        }
+        log.update(rebalancer);
+        awaitPoll(setup.nowNs() + rebalancer.delayNs());
+        return true;
+    }
+
+    private void awaitPoll(long dueNs) {
+        while (!stopped && !requested.get() && dueNs - setup.nowNs() > 0 && !Thread.interrupted()) {
+            LockSupport.parkNanos(this, dueNs - setup.nowNs());
+        }
+    }
+
+    private void succeeded() {
+        if (causes.end()) {
+            LOG.info("{}: the partitions are shared with the other instances again", setup.name());
+        }
+        failures = 0;
+        failure = null;
+    }
+
+    private void failed(Throwable cause) {
+        LOG.debug("{}: the partitions could not be shared", setup.name(), cause);
+        if (failures++ == 0) {
+            failingSinceNs = setup.nowNs();
+        }
+        if (failures < POLLS_BEFORE_WARNING || setup.nowNs() - failingSinceNs < setup.pollNs()) {
+            return;
+        }
+        String description = cause instanceof RuntimeException ? String.valueOf(cause.getMessage()) : cause.toString();
+        if (causes.isNews(description)) {
+            LOG.warn(
+                    "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
+                    setup.name(),
+                    description);
+        }
+        failure = description;
+    }
+
+    public void close() {
+        try {
+            leave();
+        } finally {
+            closeStores.run();
+        }
+    }
+
+    /** Polls go on while the work stops, so that a partition that hangs doesn't hold back the others. */
+    private void leave() {
+        MemberLeases leases = rebalancer.leases();
+        leases.close();
+        CompletableFuture.allOf(leases.all().stream()
+                        .map(lease -> CompletableFuture.runAsync(lease::leave, Poller::run))
+                        .toArray(CompletableFuture<?>[]::new))
+                .whenComplete((nothing, error) -> stop())
+                .join();
+        try {
+            // A poll may hang in a store.
+            TimeUnit.NANOSECONDS.timedJoin(thread, setup.intervalNs());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        Replacements replacements = rebalancer.replacements();
+        replacements.partitions().forEach(partition -> replacements.refuse(partition, "this instance has stopped"));
+    }
+
+    private void stop() {
+        stopped = true;
+        requestPoll();
+    }
+
+    /** Runs a task on a worker, or on this thread if no worker can be started. */
+    private static void run(Runnable task) {
+        try {
+            Workers.SHARED.execute(task);
+        } catch (OutOfMemoryError e) {
+            task.run();
+        }
+    }
+}

@@ -1,0 +1,404 @@
+package io.leasehold.internal.partition;
+
+import io.leasehold.internal.partition.member.Assignment;
+import io.leasehold.internal.partition.member.Assignment.Layout;
+import io.leasehold.internal.partition.member.Heartbeats;
+import io.leasehold.internal.partition.member.MemberLease;
+import io.leasehold.internal.partition.member.MemberLeases;
+import io.leasehold.internal.partition.member.MemberReader;
+import io.leasehold.internal.partition.member.MemberReader.Reading;
+import io.leasehold.internal.partition.member.MemberState;
+import io.leasehold.internal.partition.member.MemberState.Member;
+import io.leasehold.internal.partition.member.MemberState.Offer;
+import io.leasehold.internal.partition.member.MemberStore;
+import io.leasehold.internal.partition.member.MemberTerm;
+import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.View;
+import io.leasehold.internal.partition.plan.AssignmentWriter;
+import io.leasehold.internal.partition.plan.Instances;
+import io.leasehold.internal.partition.plan.Instances.Instance;
+import io.leasehold.internal.partition.plan.Shares;
+import io.leasehold.internal.partition.plan.TransferPlanner;
+import io.leasehold.internal.partition.work.LostAssignments;
+import io.leasehold.internal.partition.work.OwnedPartition;
+import io.leasehold.internal.partition.work.OwnedPartition.Stage;
+import io.leasehold.internal.partition.work.PartitionFactory;
+import io.leasehold.internal.partition.work.PartitionRecord;
+import io.leasehold.internal.partition.work.PartitionRunner;
+import io.leasehold.internal.partition.work.PartitionState;
+import io.leasehold.internal.partition.work.RecordVerifier;
+import io.leasehold.internal.partition.work.Replacements;
+import io.leasehold.internal.partition.work.StartFailures;
+import io.leasehold.partition.Partition;
+import io.leasehold.partition.PartitionProblem;
+import io.leasehold.partition.Partitions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides what one instance does with the partitions. The numbered comments in {@link #poll()} show the algorithm. Each poll
+ * derives all of it again, so the next poll repeats whatever has failed. Polls come from one thread, which writes all assignments.
+ *
+ * <p>A partition has one worker because each assignment is written once. Only the member lease that it names can write the next
+ * one, in its fenced state, and does so only after its work has stopped. An old view costs time, but never causes a second worker.
+ */
+public final class Rebalancer implements MemberLease.Listener {
+    /** After this time without a new assignment, the receivers' copies of transferred checkpoints are acknowledged. */
+    private static final int INTERVALS_BEFORE_CLEAN_UP = 60;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final Setup setup;
+    private final Supplier<Member> newestSelf;
+    private final MemberStore store;
+    private final MemberLeases leases;
+    private final Heartbeats heartbeats;
+    private final MemberReader reader;
+    private final StartFailures failures;
+    private final LostAssignments lostAssignments;
+    private final Replacements replacements;
+    private final PartitionRunner runner;
+    private final TransferPlanner planner;
+    private final RecordVerifier verifier;
+    private final LongAdder moved = new LongAdder();
+    private volatile Overview overview;
+
+    private long unchangedSinceNs;
+
+    /** What the steps of one poll share. */
+    private record Poll(
+            Reading reading, Member member, @Nullable MemberTerm main, List<RuntimeException> errors) {
+        View view() {
+            return reading.view();
+        }
+
+        Set<Integer> own() {
+            return reading.terms().keySet();
+        }
+
+        /** Another member lease mustn't wait for one whose state can't be written. */
+        void attempt(Runnable step) {
+            try {
+                step.run();
+            } catch (RuntimeException e) {
+                errors.add(e);
+            }
+        }
+    }
+
+    public Rebalancer(Setup setup, Supplier<Member> self, MemberStore store, PartitionFactory factory) {
+        this.setup = setup;
+        this.newestSelf = self;
+        this.store = store;
+        this.leases = new MemberLeases(setup, store, this);
+        this.heartbeats = new Heartbeats(setup);
+        this.reader = new MemberReader(setup, leases, heartbeats);
+        this.failures = new StartFailures(setup);
+        this.lostAssignments = new LostAssignments(setup);
+        this.replacements = new Replacements(setup);
+        this.runner = new PartitionRunner(setup, store, failures, lostAssignments, replacements, factory);
+        this.planner = new TransferPlanner(setup, runner);
+        this.verifier = new RecordVerifier(setup);
+        this.overview = Overview.beforeFirstPoll(setup.count());
+    }
+
+    /** Does what is due. Throws if a part of that has failed. */
+    void poll() {
+        // 1. Read the member leases and their states. Stop the work that has to stop, even if that read fails.
+        runner.all().stream().filter(OwnedPartition::isEnding).forEach(runner::reconcile);
+        runner.removeStopped();
+        Reading reading = reader.read();
+        Poll poll = new Poll(
+                reading,
+                newestSelf.get(),
+                leases.main(reading.terms()),
+                new ArrayList<>(reading.failures().values()));
+        lostAssignments.observe(poll.view(), poll.own());
+        runner.all().forEach(partition -> stopIfOvertaken(partition, poll.view()));
+        // 2. Begin nothing while another instance has another number of partitions.
+        boolean countsAgree = checkCount(poll);
+        boolean seesAll = poll.errors.isEmpty();
+        failures.update(ownedHere(poll));
+        Instance self = poll.main == null ? null : self(poll, poll.main);
+        Instances instances = new Instances(poll.view(), heartbeats, poll.own(), self);
+        boolean usesRecords = supportsRecords(poll.view())
+                && (poll.view().usesRecords() || (seesAll && instances.allSupportRecords()));
+        // 3. Take the partitions that are assigned to this instance, by writing their next assignments.
+        boolean cleansUp = seesAll && isCleanUpDue(poll.view());
+        for (MemberTerm term : reading.terms().values()) {
+            AssignmentWriter writer = new AssignmentWriter(setup, poll.view(), term);
+            if (countsAgree) {
+                take(poll, term, writer, usesRecords);
+            }
+            describe(poll, term, writer, cleansUp);
+            poll.attempt(() -> writer.commit().forEach(runner::add));
+        }
+        // 4. Choose the partitions that leave, before their work begins here.
+        if (poll.errors.isEmpty() && poll.main != null && self != null) {
+            AssignmentWriter writer = new AssignmentWriter(setup, poll.view(), poll.main);
+            writer.announce(planner.plan(poll.view(), instances, self, usesRecords));
+            poll.attempt(writer::commit);
+        }
+        planner.planStoppedEarly(instances.all(), poll.member.id(), self);
+        // 5. Start and stop the work, and transfer the partitions that have stopped.
+        restartForReplacements(poll, instances);
+        runner.all().forEach(runner::reconcile);
+        transferStopped(poll);
+        runner.slowEnds().forEach(term -> withdrawOffer(poll, term));
+        verifier.verifyIfDue(runner.all());
+        Set<Integer> abandoned = abandoned(poll);
+        // 6. Contend for the member leases.
+        if (poll.errors.isEmpty()) {
+            leases.reconcile(poll.view(), poll.own());
+        } else {
+            leases.standBy(poll.view(), reading.failures().keySet(), !countsAgree);
+        }
+        summarize(poll, instances, abandoned);
+    }
+
+    /** Only a store that has lost writes, or an edit by hand, shows such an assignment. */
+    private static void stopIfOvertaken(OwnedPartition partition, View view) {
+        Assignment newest = view.assignment(partition.number());
+        boolean overtaken = newest.number() > partition.epoch()
+                || (newest.number() == partition.epoch()
+                        && newest.member() != partition.term().member());
+        if (overtaken && !partition.isEnding()) {
+            LOG.warn("{}: another instance has a later assignment, so the work here stops", partition);
+            partition.stop();
+        }
+    }
+
+    /** The partitions that are assigned to this instance, and aren't leaving. */
+    private Set<Integer> ownedHere(Poll poll) {
+        IntUnaryOperator owners = planner.owners(poll.view());
+        return IntStream.range(0, setup.count())
+                .filter(partition -> poll.own().contains(owners.applyAsInt(partition)))
+                .boxed()
+                .collect(Collectors.toSet());
+    }
+
+    private boolean checkCount(Poll poll) {
+        int other = setup.isHint() ? 0 : poll.view().otherCount(poll.own());
+        if (other != 0) {
+            poll.errors.add(new IllegalStateException("Another instance is configured with " + other
+                    + " partitions, and this one with " + setup.count() + ". This instance begins no more partitions"
+                    + " until it has taken over from the other one."));
+        }
+        return other == 0;
+    }
+
+    private boolean supportsRecords(View view) {
+        return !setup.isHint() && (setup.wantsRecords() || view.usesRecords()) && store.offersRecords();
+    }
+
+    private Instance self(Poll poll, MemberTerm main) {
+        return new Instance(poll.member, main.member(), offer(poll, main), true);
+    }
+
+    private Offer offer(Poll poll, MemberTerm term) {
+        return new Offer(
+                poll.member.id(),
+                term.epoch(),
+                term.equals(poll.main) && !term.isSurrendering(),
+                supportsRecords(poll.view()),
+                failures.limit(),
+                failures.refused());
+    }
+
+    private void take(Poll poll, MemberTerm term, AssignmentWriter writer, boolean usesRecords) {
+        View view = poll.view();
+        for (int partition = 0; partition < setup.count(); partition++) {
+            Assignment visible = view.assignment(partition);
+            if (visible.member() != term.member() || runner.get(partition) != null) {
+                continue;
+            }
+            // If this lease's state was deleted, an old transfer to it looks new until the later owner's state has been
+            // read.
+            boolean isOwnWrite = visible.number() > 0 && view.writerOf(partition) == term.member();
+            Assignment next = isOwnWrite || poll.reading.isCurrent()
+                    ? lostAssignments.next(partition, visible, poll.own())
+                    : null;
+            if (next != null) {
+                writer.take(partition, usesRecords ? next.withRecord() : next);
+            }
+        }
+    }
+
+    private void describe(Poll poll, MemberTerm term, AssignmentWriter writer, boolean cleansUp) {
+        if (term.equals(poll.main) || poll.view().isNeeded(term.member())) {
+            writer.describe(poll.member, offer(poll, term));
+        } else {
+            writer.free();
+        }
+        if (!term.equals(poll.main)) {
+            writer.announce(Set.of());
+        }
+        runner.all().stream().filter(partition -> partition.term().equals(term)).forEach(writer::confirmRecord);
+        if (cleansUp) {
+            writer.removeTransferred();
+        }
+    }
+
+    private boolean isCleanUpDue(View view) {
+        long nowNs = setup.nowNs();
+        View before = overview.view();
+        if (before == null || !view.hasSameAssignments(before)) {
+            unchangedSinceNs = nowNs;
+        }
+        return nowNs - unchangedSinceNs >= INTERVALS_BEFORE_CLEAN_UP * setup.intervalNs();
+    }
+
+    private void restartForReplacements(Poll poll, Instances instances) {
+        for (int number : replacements.partitions()) {
+            OwnedPartition partition = runner.get(number);
+            int owner = planner.owners(poll.view()).applyAsInt(number);
+            if (!poll.own().contains(owner)) {
+                replacements.refuse(number, "it belongs to " + instances.describe(owner) + ". Try again there");
+            } else if (partition != null && partition.isWorkedOn()) {
+                partition.stop();
+            }
+        }
+    }
+
+    private void transferStopped(Poll poll) {
+        Map<MemberTerm, List<OwnedPartition>> stopped = runner.all().stream()
+                .filter(partition -> partition.is(Stage.STOPPED) && !partition.stays())
+                .filter(partition -> partition.term().isHeld())
+                .collect(Collectors.groupingBy(OwnedPartition::term, LinkedHashMap::new, Collectors.toList()));
+        stopped.forEach((term, partitions) -> poll.attempt(() -> {
+            // A term that is ending also withdraws its offer. Otherwise the receivers would send partitions back.
+            AssignmentWriter.transfer(term, partitions, term.isSurrendering() ? offer(poll, term) : null);
+            partitions.forEach(runner::remove);
+            moved.add(partitions.stream()
+                    .filter(partition ->
+                            partition.partition() != null && !poll.own().contains(partition.receiver()))
+                    .count());
+            setup.requestPoll().run();
+        }));
+    }
+
+    /** A partition that is sent to a draining term would be idle until all the work of that term has stopped. */
+    private void withdrawOffer(Poll poll, MemberTerm term) {
+        Offer stored = poll.view().state(term.member()).offer();
+        if (stored != null && stored.main() && term.isHeld()) {
+            poll.attempt(() -> AssignmentWriter.transfer(term, List.of(), offer(poll, term)));
+        }
+    }
+
+    private void summarize(Poll poll, Instances instances, Set<Integer> abandoned) {
+        Shares shares = new Shares(instances.loads(instance -> true, planner.owners(poll.view())), setup.count());
+        overview = Overview.of(
+                poll.view(), instances, abandoned, shares.target(poll.member.id()), refusedState(poll.view()));
+        if (!poll.errors.isEmpty()
+                || poll.main == null
+                || poll.own().size() > 1
+                || shares.surplus(poll.member.id()) != 0
+                || runner.all().stream().anyMatch(OwnedPartition::isEnding)) {
+            reader.stayBusy();
+        }
+        if (!poll.errors.isEmpty()) {
+            throw poll.errors.get(0);
+        }
+    }
+
+    /**
+     * After a restart, this instance can get a spare lease before that of its crashed predecessor. Call it before new elections begin,
+     * because an election knows no holder before its first read.
+     */
+    private Set<Integer> abandoned(Poll poll) {
+        return leases.used().stream()
+                .filter(lease -> poll.main != null && !poll.own().contains(lease.number()) && lease.mayTakeOver())
+                .map(MemberLease::number)
+                .collect(Collectors.toSet());
+    }
+
+    /** Why no instance can acquire a member lease that has partitions; null if there is no such lease. */
+    private @Nullable String refusedState(View view) {
+        return leases.used().stream()
+                .filter(lease -> lease.term() == null && view.hasPartitions(lease.number()))
+                .filter(lease -> reader.isLeaseReadable(lease.number()) && !heartbeats.isHeld(lease.number()))
+                .map(MemberLease::stateFailure)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The time until the next poll, unless one is requested. */
+    long delayNs() {
+        return reader.delayNs();
+    }
+
+    @Override
+    public void changed() {
+        setup.requestPoll().run();
+    }
+
+    @Override
+    public void ends(MemberTerm term) {
+        runner.endAll(term);
+    }
+
+    /** Work that hadn't stopped at the last close has to stop before it begins again. */
+    public void continueFrom(Rebalancer before) {
+        before.runner.all().forEach(runner::add);
+    }
+
+    public MemberLeases leases() {
+        return leases;
+    }
+
+    public Replacements replacements() {
+        return replacements;
+    }
+
+    public Overview overview() {
+        return overview;
+    }
+
+    /** How many partitions this instance has stopped and transferred to others. */
+    public long moved() {
+        return moved.sum();
+    }
+
+    public List<Partition> held() {
+        return runner.held();
+    }
+
+    public List<PartitionProblem> problems() {
+        Stream<PartitionProblem> ofWork =
+                runner.all().stream().map(OwnedPartition::problem).filter(Objects::nonNull);
+        return Stream.concat(ofWork, Stream.concat(failures.problems().stream(), lostAssignments.problems().stream()))
+                .sorted(Comparator.comparingInt(PartitionProblem::partition))
+                .toList();
+    }
+
+    /** Reads the checkpoints of a partition from the store. Thread-safe. */
+    public Map<String, String> checkpoints(int partition) {
+        View view = overview.view();
+        if (view == null) {
+            throw new IllegalStateException(setup.name() + ": this instance hasn't read the assignments yet");
+        }
+        // The partition may have moved to its record since the last poll.
+        Map<String, String> shared = leases.all().get(view.writerOf(partition)).readState();
+        Assignment written = MemberState.parse(shared).assignments().getOrDefault(partition, Assignment.FIRST);
+        return PartitionState.select(
+                written.layout() == Layout.SHARED
+                        ? shared
+                        : PartitionRecord.read(store.record(partition), written.layout(), shared),
+                partition);
+    }
+}

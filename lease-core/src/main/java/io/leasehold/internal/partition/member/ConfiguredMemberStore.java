@@ -1,0 +1,211 @@
+package io.leasehold.internal.partition.member;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseSettings;
+import io.leasehold.internal.FailureCauses;
+import io.leasehold.partition.Partitions;
+import io.leasehold.partition.Partitions.Stores;
+import io.leasehold.state.ConditionalStateStore;
+import io.leasehold.state.StateStore;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.store.ConditionalLeaseStore;
+import io.leasehold.store.LeaseConfigurationException;
+import io.leasehold.store.LeaseSnapshot;
+import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The stores that the application's function makes, from a start to its close. Closes each lease store once. */
+public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
+    /** If a store can't list its leases, the search ends after this many unused names in a row. */
+    private static final int LOOK_AHEAD = 64;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final LeaseSettings settings;
+    private final Function<LeaseSettings, Stores> stores;
+    private final Consumer<LeaderLease> preparation;
+    private final Map<Integer, Stores> members = new ConcurrentHashMap<>();
+    private final Queue<LeaseStore> unclosed = new ConcurrentLinkedQueue<>();
+    private final FailureCauses checkFailures = new FailureCauses();
+    private volatile boolean closed;
+    private @Nullable Boolean offersRecords;
+
+    /** @param preparation called for each member lease before it is started */
+    public ConfiguredMemberStore(
+            LeaseSettings settings, Function<LeaseSettings, Stores> stores, Consumer<LeaderLease> preparation) {
+        this.settings = settings;
+        this.stores = stores;
+        this.preparation = preparation;
+    }
+
+    public LeaseSettings settingsOf(int number) {
+        return settings.named(settings.name() + "-" + number);
+    }
+
+    public Stores storesOf(int number) {
+        Stores found = members.computeIfAbsent(number, unused -> {
+            Stores made = stores.apply(settingsOf(number));
+            unclosed.add(made.lease());
+            return made;
+        });
+        // A poll can outlast the close.
+        if (closed) {
+            close();
+        }
+        return found;
+    }
+
+    private Stores first() {
+        return storesOf(0);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        for (LeaseStore store = unclosed.poll(); store != null; store = unclosed.poll()) {
+            close(store);
+        }
+    }
+
+    private void close(LeaseStore store) {
+        try {
+            store.close();
+        } catch (Throwable e) {
+            LOG.warn("{}: the store of a member lease can't be closed", settings.name(), e);
+        }
+    }
+
+    @Override
+    public MemberLease open(int number, MemberLease.Listener listener) {
+        return new ElectedMemberLease(number, settingsOf(number), storesOf(number), preparation, listener);
+    }
+
+    @Override
+    public int highestMember() {
+        LeaseStore lease = first().lease();
+        OptionalInt listed;
+        try {
+            listed = lease.highestMember();
+        } catch (LeaseStoreException e) {
+            throw failure(e);
+        }
+        // Other kinds of store may create something for each name.
+        if (listed.isPresent()
+                || !(lease instanceof ConditionalLeaseStore && first().state() instanceof ConditionalStateStore)) {
+            return listed.orElse(0);
+        }
+        int highest = 0;
+        for (int found = highestAfter(0); found > highest; found = highestAfter(highest)) {
+            highest = found;
+        }
+        return highest;
+    }
+
+    /** Permissions may end at any name, so the search ends at the first lease that can't be read. */
+    private int highestAfter(int known) {
+        List<LeaseStore> leases = new ArrayList<>();
+        try {
+            while (leases.size() < LOOK_AHEAD) {
+                leases.add(stores.apply(settingsOf(known + 1 + leases.size())).lease());
+            }
+        } catch (Exception e) {
+            LOG.debug("{}: the search for member leases ends early", settings.name(), e);
+        }
+        try {
+            List<LeaseSnapshot> found = readWhilePossible(leases);
+            int used = found.size();
+            while (used > 0 && found.get(used - 1).epoch() == 0) {
+                used--;
+            }
+            return known + used;
+        } finally {
+            leases.forEach(this::close);
+        }
+    }
+
+    private List<LeaseSnapshot> readWhilePossible(List<LeaseStore> leases) {
+        try {
+            return first().lease().readAll(leases);
+        } catch (Exception e) {
+            LOG.debug("{}: reading the member leases one by one", settings.name(), e);
+        }
+        List<LeaseSnapshot> found = new ArrayList<>();
+        try {
+            for (LeaseStore lease : leases) {
+                found.add(lease.read());
+            }
+        } catch (Exception e) {
+            LOG.debug("{}: the search for member leases ends early", settings.name(), e);
+        }
+        return found;
+    }
+
+    @Override
+    public void readLeases(List<MemberLease> leases) {
+        try {
+            PolledLeaseStore.poll(leases.stream()
+                    .map(lease -> ((ElectedMemberLease) lease).store())
+                    .toList());
+        } catch (LeaseStoreException e) {
+            throw failure(e);
+        }
+    }
+
+    @Override
+    public boolean offersRecords() {
+        if (offersRecords == null) {
+            try {
+                offersRecords = checkRecords();
+            } catch (LeaseConfigurationException | StateStoreException e) {
+                String description = String.valueOf(e.getMessage());
+                if (checkFailures.isNews(description)) {
+                    LOG.warn("{}: the partition records can't be checked; retrying. {}", settings.name(), description);
+                }
+                return false;
+            }
+        }
+        return offersRecords;
+    }
+
+    private boolean checkRecords() {
+        StateStore state = first().state();
+        try {
+            Optional<StateStore> record = state.partition(0);
+            record.ifPresent(StateStore::check);
+            return record.isPresent();
+        } catch (LeaseConfigurationException e) {
+            // An error of the whole store, such as an expired token, is no verdict on the records.
+            state.check();
+            LOG.warn(
+                    "{}: the partitions can't have records of their own, so their commits are slower. {}",
+                    settings.name(),
+                    e.getMessage());
+            return false;
+        }
+    }
+
+    @Override
+    public StateStore record(int partition) {
+        StateStore state = first().state();
+        return state.partition(partition)
+                .orElseThrow(() -> new StateStoreException("The checkpoints are in partition records, but the store at "
+                        + state.location() + " offers none. Configure the store as on the other instances."));
+    }
+
+    private static StateStoreException failure(LeaseStoreException cause) {
+        return new StateStoreException(String.valueOf(cause.getMessage()), cause);
+    }
+}

@@ -1,0 +1,172 @@
+package io.leasehold.internal.partition.member;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.LeaseListener;
+import io.leasehold.LeaseSettings;
+import io.leasehold.LeaseStatus;
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.state.FencedState;
+import io.leasehold.partition.Partitions;
+import io.leasehold.state.ConditionalStateStore;
+import io.leasehold.state.StateHead;
+import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStore;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.state.Transactions.TermState;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A member lease that is an ordinary {@link LeaderLease}. */
+final class ElectedMemberLease implements MemberLease, LeaseListener {
+    private record LeaseTerm(int member, Lease lease, PendingAssignments pending) implements MemberTerm {
+        @Override
+        public long epoch() {
+            return lease.epoch();
+        }
+
+        @Override
+        public boolean isHeld() {
+            return lease.isHeld();
+        }
+
+        @Override
+        public boolean isSurrendering() {
+            return lease.isSurrendering();
+        }
+
+        @Override
+        public FencedState state() {
+            return (FencedState) lease.state();
+        }
+
+        @Override
+        public TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
+            return state().ofPartition(name, epoch, record, onSurrender);
+        }
+
+        @Override
+        public void requestVerification(TermState record) {
+            ((FencedState) record).requestVerification();
+        }
+    }
+
+    private final int number;
+    private final PolledLeaseStore store;
+    private final StateStore states;
+    private final LeaderLease lease;
+    private final Listener listener;
+    private boolean goesLast;
+    private volatile @Nullable LeaseTerm term;
+
+    ElectedMemberLease(
+            int number,
+            LeaseSettings settings,
+            Partitions.Stores stores,
+            Consumer<LeaderLease> preparation,
+            Listener listener) {
+        this.number = number;
+        this.store = new PolledLeaseStore(stores.lease(), listener::changed);
+        this.states = stores.state();
+        this.lease = new LeaderLease(settings, store, states);
+        this.listener = listener;
+        preparation.accept(lease);
+        lease.addListener(this);
+    }
+
+    PolledLeaseStore store() {
+        return store;
+    }
+
+    @Override
+    public int number() {
+        return number;
+    }
+
+    @Override
+    public @Nullable MemberTerm term() {
+        LeaseTerm now = term;
+        return now != null && !now.isSurrendering() ? now : null;
+    }
+
+    @Override
+    public Heartbeat heartbeat() {
+        return store.heartbeat();
+    }
+
+    @Override
+    public Map<String, String> readState() {
+        if (states instanceof ConditionalStateStore) {
+            return states.snapshot();
+        }
+        long before = openEpoch();
+        Map<String, String> found = states.snapshot();
+        if (openEpoch() != before) {
+            throw changing();
+        }
+        return found;
+    }
+
+    /** While a successor opens the state, a late write of its predecessor can be visible that no later term knows. */
+    private long openEpoch() {
+        StateHead head = states.head();
+        if (head.newest().epoch() != head.epoch()) {
+            throw changing();
+        }
+        return head.epoch();
+    }
+
+    private StateStoreException changing() {
+        return new StateStoreException("The state at " + states.location() + " is being opened by another instance");
+    }
+
+    @Override
+    public boolean isClaimable() {
+        return heartbeat().vacant() || lease.status().holder().equals(store.claimant());
+    }
+
+    @Override
+    public boolean mayTakeOver() {
+        LeaseStatus status = lease.status();
+        String holder = status.currentHolder();
+        return status.phase() != LeaseStatus.Phase.CLOSED
+                && status.reachable()
+                && (holder == null || holder.equals(status.holder()));
+    }
+
+    @Override
+    public @Nullable String stateFailure() {
+        return lease.status().stateFailure();
+    }
+
+    @Override
+    public void contend(boolean othersFirst) {
+        if (othersFirst != goesLast) {
+            goesLast = othersFirst;
+            lease.letOthersGoFirst(othersFirst);
+        }
+        lease.start();
+    }
+
+    @Override
+    public void leave() {
+        lease.close();
+    }
+
+    @Override
+    public void onAcquired(Lease begun) {
+        term = new LeaseTerm(number, begun, new PendingAssignments(begun::isHeld));
+        listener.changed();
+    }
+
+    @Override
+    public void onSurrendered(Lease ended, SurrenderReason reason) {
+        LeaseTerm last = term;
+        if (last != null) {
+            listener.ends(last);
+        }
+        term = null;
+        listener.changed();
+    }
+}

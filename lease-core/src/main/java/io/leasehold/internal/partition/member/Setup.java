@@ -1,0 +1,41 @@
+package io.leasehold.internal.partition.member;
+
+import io.leasehold.partition.Partitions;
+import io.leasehold.state.Transactions;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+
+/**
+ * What stays the same from a start to the close.
+ *
+ * @param isHint whether other instances may have another count; such partitions have no checkpoints
+ * @param wantsRecords whether this instance agrees to the switch to partition records
+ * @param intervalNs the renew interval
+ * @param workers runs tasks that may block
+ * @param clock monotonic, in nanoseconds
+ * @param requestPoll must not block
+ */
+public record Setup(
+        String name,
+        int count,
+        boolean isHint,
+        boolean wantsRecords,
+        long intervalNs,
+        long ttlNs,
+        long stuckAfterNs,
+        Partitions.Handler handler,
+        Transactions transactions,
+        Executor workers,
+        LongSupplier clock,
+        Runnable requestPoll) {
+    static final int POLLS_PER_INTERVAL = 5;
+
+    public long nowNs() {
+        return clock.getAsLong();
+    }
+
+    /** The time between two polls while something changes. */
+    public long pollNs() {
+        return intervalNs / POLLS_PER_INTERVAL;
+    }
+}

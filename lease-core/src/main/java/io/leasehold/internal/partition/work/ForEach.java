@@ -1,0 +1,61 @@
+package io.leasehold.internal.partition.work;
+
+import io.leasehold.partition.Partition;
+import io.leasehold.partition.Partitions;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/** Applies an action to each partition, as {@link Partitions#forEach} describes. Thread-safe. */
+public final class ForEach {
+    /** By the class of an action, the partition for which an executor has refused it. */
+    private final Map<Class<?>, Integer> refusedAt = new ConcurrentHashMap<>();
+
+    public void run(List<OwnedPartition> held, Consumer<Partition> action) {
+        Throwable failure = null;
+        for (OwnedPartition partition : held) {
+            try {
+                partition.run(action);
+            } catch (Throwable e) {
+                if (failure == null) {
+                    failure = e;
+                } else if (failure != e) {
+                    failure.addSuppressed(e);
+                }
+            }
+        }
+        if (failure != null) {
+            ForEach.<RuntimeException>rethrow(failure);
+        }
+    }
+
+    /** Actions in other languages throw checked exceptions, and their callers expect the same ones. */
+    @SuppressWarnings("unchecked")
+    private static <T extends Throwable> void rethrow(Throwable failure) throws T {
+        // The caller doesn't look for an interrupt among the suppressed exceptions.
+        if (Arrays.stream(failure.getSuppressed()).anyMatch(InterruptedException.class::isInstance)) {
+            Thread.currentThread().interrupt();
+        }
+        throw (T) failure;
+    }
+
+    /** Begins where the action was refused last. Otherwise an executor with a short queue would never get the higher partitions. */
+    public void submit(List<OwnedPartition> held, Executor executor, Consumer<Partition> action) {
+        int first = refusedAt.getOrDefault(action.getClass(), 0);
+        List<OwnedPartition> inTurn = held.stream()
+                .sorted(Comparator.comparing(partition -> partition.number() < first))
+                .toList();
+        for (OwnedPartition partition : inTurn) {
+            try {
+                partition.submit(executor, action);
+            } catch (Throwable e) {
+                refusedAt.put(action.getClass(), partition.number());
+                throw e;
+            }
+        }
+    }
+}

@@ -1,0 +1,304 @@
+package io.leasehold.internal.partition.work;
+
+import io.leasehold.internal.InFlight;
+import io.leasehold.internal.partition.member.Assignment;
+import io.leasehold.internal.partition.member.Assignment.Layout;
+import io.leasehold.internal.partition.member.MemberTerm;
+import io.leasehold.internal.partition.member.PendingAssignments;
+import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.partition.Partition;
+import io.leasehold.partition.PartitionProblem;
+import io.leasehold.partition.PartitionProblem.Kind;
+import io.leasehold.partition.Partitions;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One assignment to this instance, from its write until the work has stopped. {@link PartitionRunner} drives it. Thread-safe. */
+public final class OwnedPartition {
+    /** The receiver of a partition that stays. */
+    public static final int NONE = -1;
+
+    /** A stage moves only forward, except from ENDING back to RUNNING. The thread that enters a stage may make its call. */
+    public enum Stage {
+        NEW,
+        /** Waits for a thread. */
+        QUEUED,
+        OPENING,
+        BEGINNING,
+        RUNNING,
+        ENDING,
+        /** No work runs, and nothing can commit. */
+        STOPPED
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final Setup setup;
+    private final int number;
+    private final Assignment assignment;
+    private final MemberTerm term;
+    private final Map<String, String> inherited;
+    private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.NEW);
+    private final InFlight commits = new InFlight();
+    private final InFlight running = new InFlight();
+
+    /** The classes of the actions that an executor hasn't finished. */
+    private final Set<Class<?>> submitted = ConcurrentHashMap.newKeySet();
+
+    /** When each running action began. */
+    private final Map<Object, Long> actionsSinceNs = new ConcurrentHashMap<>();
+
+    private final AtomicBoolean joinFailed = new AtomicBoolean();
+    private volatile long stageSinceNs;
+    private volatile @Nullable PartitionState state;
+    private volatile @Nullable Partition partition;
+    private volatile @Nullable PartitionRecord record;
+    private volatile @Nullable String endFailure;
+    private volatile @Nullable String givenUpBecause;
+    private volatile boolean ending;
+    private volatile boolean revoked;
+
+    /** Never changes once it is set, because the receiver may have read the transfer. */
+    private volatile int receiver = NONE;
+
+    /** @param inherited the checkpoints that the member's state has, with their full keys */
+    public OwnedPartition(
+            Setup setup, int number, Assignment assignment, MemberTerm term, Map<String, String> inherited) {
+        this.inherited = inherited;
+        this.setup = setup;
+        this.number = number;
+        this.assignment = assignment;
+        this.term = term;
+    }
+
+    public int number() {
+        return number;
+    }
+
+    public long epoch() {
+        return assignment.number();
+    }
+
+    public MemberTerm term() {
+        return term;
+    }
+
+    Map<String, String> inherited() {
+        return inherited;
+    }
+
+    /** As it has to be stored now. */
+    public Assignment assignment() {
+        return record != null ? assignment.confirmed() : assignment;
+    }
+
+    public Layout layout() {
+        return assignment().layout();
+    }
+
+    /** Null in the shared layout, and until the record is open. */
+    public @Nullable PartitionRecord record() {
+        return record;
+    }
+
+    /** What the application sees; null until the state is open. */
+    public @Nullable Partition partition() {
+        return partition;
+    }
+
+    /** The checkpoints. Call it only once there is a {@link #partition()}. */
+    public PartitionState state() {
+        return Objects.requireNonNull(state);
+    }
+
+    /** @param own the partition's record; null if the checkpoints are in the member's state */
+    Partition opened(@Nullable PartitionRecord own, PartitionFactory factory) {
+        state = own == null
+                ? new PartitionState(this, term.state(), term.pending(), commits, setup.transactions())
+                : new PartitionState(
+                        this, own.state(), new PendingAssignments(term::isHeld), commits, setup.transactions());
+        Partition opened = factory.create(this);
+        record = own;
+        partition = opened;
+        return opened;
+    }
+
+    public boolean is(Stage expected) {
+        return stage.get() == expected;
+    }
+
+    /** The only method that changes the stage. Returns false if the partition wasn't in the stage {@code from}. */
+    boolean advance(Stage from, Stage to) {
+        if (!is(from)) {
+            return false;
+        }
+        stageSinceNs = setup.nowNs();
+        return stage.compareAndSet(from, to);
+    }
+
+    public long inStageNs() {
+        return setup.nowNs() - stageSinceNs;
+    }
+
+    public boolean isHeld() {
+        return !revoked && term.isHeld();
+    }
+
+    public boolean isEnding() {
+        return ending || !isHeld() || term.isSurrendering();
+    }
+
+    /** Whether the work has begun and need not stop. */
+    public boolean isWorkedOn() {
+        return (is(Stage.BEGINNING) || is(Stage.RUNNING)) && !isEnding();
+    }
+
+    /** Asks the work to stop. If the partition stays here, it then begins again with a new epoch. */
+    public void stop() {
+        ending = true;
+    }
+
+    public void giveUp(String reason) {
+        if (!isEnding()) {
+            givenUpBecause = reason;
+            stop();
+            setup.requestPoll().run();
+        }
+    }
+
+    /** Null unless the application has given the partition up. */
+    @Nullable
+    String givenUpBecause() {
+        return givenUpBecause;
+    }
+
+    /** Another instance has fenced the record, so {@link #isHeld()} is false at once. */
+    void revoke() {
+        revoked = true;
+    }
+
+    /** Unlike other commits, one in a transaction doesn't restore a deleted record. */
+    void joinFailed() {
+        joinFailed.set(true);
+    }
+
+    boolean takeJoinFailure() {
+        return joinFailed.getAndSet(false);
+    }
+
+    public int receiver() {
+        return receiver;
+    }
+
+    public boolean stays() {
+        return receiver == NONE;
+    }
+
+    /** The partition goes to another member lease as soon as its work has stopped. */
+    public void transferTo(int member) {
+        receiver = member;
+        stop();
+    }
+
+    /** Waits for running actions and commits, and refuses all further ones. */
+    void seal() {
+        running.close();
+        commits.close();
+        revoked = true;
+    }
+
+    public @Nullable String endFailure() {
+        return endFailure;
+    }
+
+    void endFailed(String description) {
+        endFailure = description;
+    }
+
+    /** Runs an action, unless the work has to stop. The partition doesn't move meanwhile. */
+    public void run(Consumer<Partition> action) {
+        Partition opened = partition;
+        if (opened == null || !running.tryBegin()) {
+            return;
+        }
+        Object key = new Object();
+        try {
+            actionsSinceNs.put(key, setup.nowNs());
+            if (!isEnding()) {
+                state().fenceAll(() -> action.accept(opened));
+            }
+        } finally {
+            actionsSinceNs.remove(key);
+            running.end();
+        }
+    }
+
+    /** Runs an action on an executor, unless the same one hasn't finished yet. */
+    public void submit(Executor executor, Consumer<Partition> action) {
+        if (!submitted.add(action.getClass())) {
+            return;
+        }
+        try {
+            executor.execute(() -> {
+                try {
+                    run(action);
+                } catch (Throwable e) {
+                    LOG.warn("{}: an action of forEach has failed", this, e);
+                } finally {
+                    submitted.remove(action.getClass());
+                }
+            });
+        } catch (Throwable e) {
+            submitted.remove(action.getClass());
+            throw e;
+        }
+    }
+
+    /** Null unless a call hangs, or the work can't be stopped. */
+    public @Nullable PartitionProblem problem() {
+        if (is(Stage.STOPPED)) {
+            return null;
+        }
+        long nowNs = setup.nowNs();
+        if (actionsSinceNs.values().stream().anyMatch(sinceNs -> nowNs - sinceNs >= setup.stuckAfterNs())) {
+            return hangs(
+                    Kind.ACTION_HANGS,
+                    "An action of forEach",
+                    " If forEach has no executor, the other partitions wait for it.");
+        }
+        boolean overdue = inStageNs() >= setup.stuckAfterNs();
+        if (overdue && (is(Stage.OPENING) || is(Stage.BEGINNING))) {
+            return hangs(Kind.BEGIN_HANGS, "The start of the work", "");
+        }
+        if (overdue && is(Stage.ENDING)) {
+            return hangs(Kind.END_HANGS, "The end of the work", " The partition can't move until it has.");
+        }
+        String failure = endFailure;
+        return failure == null
+                ? null
+                : new PartitionProblem(number, Kind.END_FAILS, "The work can't be stopped; retrying. " + failure);
+    }
+
+    private PartitionProblem hangs(Kind kind, String call, String consequence) {
+        return new PartitionProblem(
+                number,
+                kind,
+                call + " hasn't finished within " + Duration.ofNanos(setup.stuckAfterNs()) + "." + consequence
+                        + " A thread dump shows where it waits.");
+    }
+
+    @Override
+    public String toString() {
+        return setup.name() + ", partition " + number + ", epoch " + epoch();
+    }
+}

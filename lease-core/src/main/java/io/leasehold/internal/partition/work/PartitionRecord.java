@@ -1,0 +1,111 @@
+package io.leasehold.internal.partition.work;
+
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.partition.member.Assignment.Layout;
+import io.leasehold.internal.partition.member.MemberTerm;
+import io.leasehold.partition.Partitions;
+import io.leasehold.state.StateHead;
+import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStore;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.state.Transactions.TermState;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The open state of one partition, apart from the states of the member leases. It is fenced by the partition's epoch. */
+public record PartitionRecord(StateStore store, TermState state) {
+    static final String LOST = "The record with the checkpoints is missing. Restore it from a backup, or replace the"
+            + " checkpoints to accept the loss.";
+
+    /** Every record in use has this entry, so an empty one is new or has lost its checkpoints. */
+    private static final String IN_USE = "in-use";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    /** The record has an epoch that no visible assignment explains. */
+    static final class AheadException extends StateStoreException {
+        private static final long serialVersionUID = 1L;
+
+        final long epoch;
+
+        AheadException(String location, long epoch) {
+            super("The state at " + location + " was opened with epoch " + epoch);
+            this.epoch = epoch;
+        }
+    }
+
+    /** The record is missing or empty, although the assignment says that it exists. */
+    static final class LostException extends StateStoreException {
+        private static final long serialVersionUID = 1L;
+
+        LostException() {
+            super(LOST);
+        }
+    }
+
+    /**
+     * Fences all earlier workers, and copies the checkpoints of the shared layout if that hasn't happened yet.
+     *
+     * @param name the name of the partitions
+     * @param replacement the new checkpoints; null to keep the stored ones
+     */
+    public static PartitionRecord open(
+            String name,
+            StateStore store,
+            OwnedPartition owned,
+            @Nullable Map<String, String> replacement,
+            Consumer<SurrenderReason> onSurrender) {
+        StateHead head = store.head();
+        if (head.epoch() >= owned.epoch()) {
+            throw new AheadException(store.location(), head.epoch());
+        }
+        boolean hasToExist = owned.layout() == Layout.RECORD && replacement == null;
+        // Opening would create the record, which would be in the way of its backup.
+        if (hasToExist && head.epoch() == 0) {
+            throw new LostException();
+        }
+        MemberTerm term = owned.term();
+        StateSession session = store.open(owned.epoch(), name + "-" + term.member() + "/" + term.epoch(), name);
+        if (hasToExist && session.entries().isEmpty()) {
+            throw new LostException();
+        }
+        if (hasToExist && head.epoch() < owned.assignment().opened()) {
+            LOG.warn(
+                    "{}: its record is back at epoch {}, though epoch {} had opened it. The work resumes from these"
+                            + " older checkpoints",
+                    owned,
+                    head.epoch(),
+                    owned.assignment().opened());
+        }
+        TermState state = term.stateIn(owned.toString(), owned.epoch(), session, onSurrender);
+        if (replacement != null) {
+            fill(state, PartitionState.prefixed(replacement, owned.number()));
+        } else if (session.entries().isEmpty()) {
+            fill(state, owned.inherited());
+        }
+        return new PartitionRecord(store, state);
+    }
+
+    private static void fill(TermState state, Map<String, String> checkpoints) {
+        Map<String, String> entries = new HashMap<>(checkpoints);
+        entries.put(IN_USE, "");
+        Set<String> removals = new HashSet<>(state.acknowledged().keySet());
+        removals.removeAll(entries.keySet());
+        state.commitAlone(entries, removals);
+    }
+
+    /** The entries that the next worker would find. */
+    public static Map<String, String> read(StateStore store, Layout layout, Map<String, String> shared) {
+        Map<String, String> entries = store.snapshot();
+        if (entries.isEmpty() && layout == Layout.RECORD) {
+            throw new LostException();
+        }
+        return entries.isEmpty() ? shared : entries;
+    }
+}

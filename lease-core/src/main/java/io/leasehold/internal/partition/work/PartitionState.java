@@ -1,0 +1,203 @@
+package io.leasehold.internal.partition.work;
+
+import io.leasehold.NotHolderException;
+import io.leasehold.internal.InFlight;
+import io.leasehold.internal.partition.member.MemberState;
+import io.leasehold.internal.partition.member.PendingAssignments;
+import io.leasehold.internal.state.ForwardingEnlistment;
+import io.leasehold.internal.state.SizeLimited;
+import io.leasehold.internal.state.TransactionalState;
+import io.leasehold.state.Transactions;
+import java.sql.Connection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The checkpoints of one partition: the entries with its prefix, in its record or in the state of its member lease. Nothing is
+ * committed once the work has stopped, not even by a transaction that began before.
+ */
+public final class PartitionState extends TransactionalState implements SizeLimited {
+    private final OwnedPartition partition;
+    private final Transactions.TermState stored;
+    private final PendingAssignments pending;
+    private final InFlight commits;
+    private final String prefix;
+
+    /** @param pending what every commit to the stored state has to repeat */
+    PartitionState(
+            OwnedPartition partition,
+            Transactions.TermState stored,
+            PendingAssignments pending,
+            InFlight commits,
+            Transactions transactions) {
+        super(transactions);
+        this.partition = partition;
+        this.stored = stored;
+        this.pending = pending;
+        this.commits = commits;
+        this.prefix = MemberState.prefix(partition.number());
+    }
+
+    /** The entries of one partition, without its prefix. */
+    public static Map<String, String> select(Map<String, String> entries, int partition) {
+        String prefix = MemberState.prefix(partition);
+        Map<String, String> own = new HashMap<>();
+        entries.forEach((key, value) -> {
+            if (key.startsWith(prefix)) {
+                own.put(key.substring(prefix.length()), value);
+            }
+        });
+        return Map.copyOf(own);
+    }
+
+    /** Makes these entries the only ones, in no transaction. */
+    void replace(Map<String, String> entries) {
+        Set<String> removals = new HashSet<>(acknowledged().keySet());
+        removals.removeAll(entries.keySet());
+        commitAlone(entries, removals);
+    }
+
+    @Override
+    protected void requireUsable(String action) {
+        if (!partition.isHeld()) {
+            throw new NotHolderException(partition + " is not held by this instance any more");
+        }
+    }
+
+    @Override
+    public String toString() {
+        return partition.toString();
+    }
+
+    @Override
+    public long epoch() {
+        return partition.epoch();
+    }
+
+    @Override
+    public long sizeLimit() {
+        return SizeLimited.of(stored);
+    }
+
+    @Override
+    public @Nullable DataSource database() {
+        return stored.database();
+    }
+
+    @Override
+    public boolean isReachedBy(Connection connection) {
+        return stored.isReachedBy(connection);
+    }
+
+    @Override
+    public boolean leadsElsewhere(Connection connection) {
+        return stored.leadsElsewhere(connection);
+    }
+
+    @Override
+    public void tag(Connection transaction) {
+        stored.tag(transaction);
+    }
+
+    @Override
+    public void restore(Connection connection) {
+        stored.restore(connection);
+    }
+
+    @Override
+    public Map<String, String> acknowledged() {
+        return select(stored.acknowledged(), partition.number());
+    }
+
+    @Override
+    public void checkCommit(Map<String, String> entries, Set<String> removals) {
+        requireUsable("commit");
+        stored.checkCommit(prefixed(entries), prefixed(removals));
+    }
+
+    @Override
+    public void commitAlone(Map<String, String> entries, Set<String> removals) {
+        commitWith(stored::commitAlone, entries, removals);
+    }
+
+    @Override
+    public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
+        commitWith(stored::commitAfterTransaction, entries, removals);
+    }
+
+    private void commitWith(
+            BiConsumer<Map<String, String>, Set<String>> commit, Map<String, String> entries, Set<String> removals) {
+        enter();
+        try {
+            boolean unused = pending.repeat(prefixed(entries), all -> {
+                commit.accept(all, prefixed(removals));
+                return true;
+            });
+        } finally {
+            commits.end();
+        }
+    }
+
+    @Override
+    public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
+        return joinWith((all, removed) -> stored.join(transaction, all, removed), entries, removals);
+    }
+
+    @Override
+    public Transactions.@Nullable Enlistment enlist(Object session) {
+        Transactions.Enlistment own = stored.enlist(session);
+        return own == null
+                ? null
+                : new ForwardingEnlistment(
+                        own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
+    }
+
+    private Transactions.Ending joinWith(
+            BiFunction<Map<String, String>, Set<String>, Transactions.Ending> join,
+            Map<String, String> entries,
+            Set<String> removals) {
+        enter();
+        Transactions.Ending ending;
+        try {
+            ending = pending.repeat(prefixed(entries), all -> join.apply(all, prefixed(removals)));
+        } catch (Throwable e) {
+            commits.end();
+            partition.joinFailed();
+            throw e;
+        }
+        return committed -> {
+            try {
+                ending.ended(committed);
+            } finally {
+                commits.end();
+            }
+        };
+    }
+
+    private void enter() {
+        if (!commits.tryBegin()) {
+            throw new NotHolderException(partition + ": cannot commit, its work has stopped");
+        }
+    }
+
+    private Map<String, String> prefixed(Map<String, String> entries) {
+        return prefixed(entries, partition.number());
+    }
+
+    static Map<String, String> prefixed(Map<String, String> entries, int partition) {
+        String prefix = MemberState.prefix(partition);
+        return entries.entrySet().stream()
+                .collect(Collectors.toMap(entry -> prefix + entry.getKey(), Map.Entry::getValue));
+    }
+
+    private Set<String> prefixed(Set<String> keys) {
+        return keys.stream().map(key -> prefix + key).collect(Collectors.toSet());
+    }
+}

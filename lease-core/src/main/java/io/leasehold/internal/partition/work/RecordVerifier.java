@@ -1,0 +1,82 @@
+package io.leasehold.internal.partition.work;
+
+import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.partition.Partitions;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notices partition records that were deleted or edited while their work runs. Reads one record per renew interval, whatever the
+ * number of partitions, and those that a transaction has failed to write. If one is missing, the others may be too, so all are
+ * written again. Used by the polling thread.
+ */
+public final class RecordVerifier {
+    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+    private final Setup setup;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private long verifiedAtNs;
+    private int next;
+
+    public RecordVerifier(Setup setup) {
+        this.setup = setup;
+        this.verifiedAtNs = setup.nowNs();
+    }
+
+    public void verifyIfDue(Collection<OwnedPartition> owned) {
+        if (setup.nowNs() - verifiedAtNs < setup.intervalNs() || running.get()) {
+            return;
+        }
+        verifiedAtNs = setup.nowNs();
+        List<OwnedPartition> open = owned.stream()
+                .filter(partition -> partition.isWorkedOn() && partition.record() != null)
+                .toList();
+        if (!open.isEmpty()) {
+            next = (next + 1) % open.size();
+            List<OwnedPartition> samples = Stream.concat(
+                            Stream.of(open.get(next)), open.stream().filter(OwnedPartition::takeJoinFailure))
+                    .distinct()
+                    .toList();
+            setup.workers().execute(() -> verify(samples, open));
+        }
+    }
+
+    private void verify(List<OwnedPartition> samples, List<OwnedPartition> open) {
+        running.set(true);
+        try {
+            if (samples.stream().anyMatch(RecordVerifier::isMissing)) {
+                open.forEach(RecordVerifier::rewrite);
+            }
+        } catch (Exception e) {
+            LOG.debug("{}: the partition records can't be verified", setup.name(), e);
+        } finally {
+            running.set(false);
+        }
+    }
+
+    /** Other entries may come from a running commit. Only the record's session can tell that from an edit. */
+    private static boolean isMissing(OwnedPartition partition) {
+        PartitionRecord record = Objects.requireNonNull(partition.record());
+        Map<String, String> stored = record.store().snapshot();
+        if (!stored.isEmpty() && !stored.equals(record.state().acknowledged())) {
+            partition.term().requestVerification(record.state());
+        }
+        return stored.isEmpty();
+    }
+
+    /** A write restores a deleted record. It stops the work if the record has another epoch, or was changed by hand. */
+    private static void rewrite(OwnedPartition partition) {
+        try {
+            partition.state().commitAlone(Map.of(), Set.of());
+        } catch (Exception e) {
+            LOG.debug("{}: the record can't be written again", partition, e);
+        }
+    }
+}

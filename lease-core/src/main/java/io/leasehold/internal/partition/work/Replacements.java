@@ -1,0 +1,84 @@
+package io.leasehold.internal.partition.work;
+
+import io.leasehold.NotHolderException;
+import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.state.StateStoreException;
+import java.nio.charset.CharsetEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Requests to replace a partition's checkpoints. Each is written between the end of the work and its next start. Thread-safe. */
+public final class Replacements {
+    public record Request(Map<String, String> entries, CompletableFuture<Void> done) {}
+
+    private final Setup setup;
+    private final Map<Integer, Request> waiting = new ConcurrentHashMap<>();
+
+    public Replacements(Setup setup) {
+        this.setup = setup;
+    }
+
+    public Request submit(int partition, Map<String, String> entries) {
+        // Checked before the work stops.
+        CharsetEncoder utf8 = StandardCharsets.UTF_8.newEncoder();
+        if (!entries.entrySet().stream()
+                .allMatch(entry -> utf8.canEncode(entry.getKey()) && utf8.canEncode(entry.getValue()))) {
+            throw new IllegalArgumentException("A key or value holds an unpaired surrogate and has no UTF-8 form");
+        }
+        Request request = new Request(Map.copyOf(entries), new CompletableFuture<>());
+        if (waiting.putIfAbsent(partition, request) != null) {
+            throw refused(partition, "another replacement is waiting. Try again when it has finished");
+        }
+        setup.requestPoll().run();
+        return request;
+    }
+
+    /** Blocks until the entries are durable, at most for a ttl. */
+    public void await(int partition, Request request) {
+        try {
+            request.done.get(setup.ttlNs(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw withdraw(partition, request, "the thread was interrupted");
+        } catch (TimeoutException e) {
+            throw withdraw(partition, request, "its work couldn't be restarted within a ttl");
+        }
+    }
+
+    private RuntimeException withdraw(int partition, Request request, String reason) {
+        return waiting.remove(partition, request)
+                ? refused(partition, reason)
+                : new StateStoreException(setup.name() + ", partition " + partition
+                        + ": the new checkpoints are still being written; the outcome is unknown");
+    }
+
+    public Set<Integer> partitions() {
+        return waiting.keySet();
+    }
+
+    /** The caller has to complete the request. */
+    public @Nullable Request take(int partition) {
+        return waiting.remove(partition);
+    }
+
+    public void refuse(int partition, String reason) {
+        Request request = take(partition);
+        if (request != null) {
+            request.done.completeExceptionally(refused(partition, reason));
+        }
+    }
+
+    private NotHolderException refused(int partition, String reason) {
+        return new NotHolderException(
+                setup.name() + ", partition " + partition + ": the checkpoints were not replaced, because " + reason);
+    }
+}

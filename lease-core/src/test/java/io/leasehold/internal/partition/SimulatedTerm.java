@@ -1,0 +1,136 @@
+package io.leasehold.internal.partition;
+
+import io.leasehold.NotHolderException;
+import io.leasehold.SurrenderReason;
+import io.leasehold.internal.partition.member.MemberTerm;
+import io.leasehold.internal.partition.member.PendingAssignments;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStoreException;
+import io.leasehold.state.Transactions;
+import io.leasehold.state.Transactions.TermState;
+import java.sql.Connection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** A term of one instance in one member lease. */
+final class SimulatedTerm implements MemberTerm {
+    final SimulatedInstance instance;
+    final SimulatedRow row;
+    private final long epoch;
+    private final TermState state;
+    private final PendingAssignments pending = new PendingAssignments(this::isHeld);
+    private boolean over;
+    boolean surrendering;
+
+    SimulatedTerm(SimulatedInstance instance, SimulatedRow row, StateSession session) {
+        this.instance = instance;
+        this.row = row;
+        this.epoch = row.lease.epoch();
+        this.state = new State(session, reason -> {});
+    }
+
+    void expire() {
+        over = true;
+        if (row.holder == this) {
+            row.holder = null;
+        }
+    }
+
+    @Override
+    public int member() {
+        return row.number;
+    }
+
+    @Override
+    public long epoch() {
+        return epoch;
+    }
+
+    @Override
+    public boolean isHeld() {
+        return !over;
+    }
+
+    @Override
+    public boolean isSurrendering() {
+        return over || surrendering;
+    }
+
+    @Override
+    public TermState state() {
+        return state;
+    }
+
+    @Override
+    public PendingAssignments pending() {
+        return pending;
+    }
+
+    @Override
+    public TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
+        instance.surrenders.put(name, onSurrender);
+        return new State(record, onSurrender);
+    }
+
+    @Override
+    public void requestVerification(TermState record) {
+        ((State) record).fenced(StateSession::verify);
+    }
+
+    private final class State implements TermState {
+        private final StateSession session;
+        private final Consumer<SurrenderReason> onSurrender;
+
+        State(StateSession session, Consumer<SurrenderReason> onSurrender) {
+            this.session = session;
+            this.onSurrender = onSurrender;
+        }
+
+        @Override
+        public @Nullable DataSource database() {
+            return null;
+        }
+
+        @Override
+        public Map<String, String> acknowledged() {
+            return instance.parsed(session.entries());
+        }
+
+        @Override
+        public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
+            throw new StateStoreException("the simulation has no database");
+        }
+
+        @Override
+        public void commitAlone(Map<String, String> entries, Set<String> removals) {
+            if (over) {
+                throw new NotHolderException("over");
+            }
+            Map<String, String> written = new HashMap<>(entries);
+            if (written.keySet().removeIf(instance::omits) && written.isEmpty() && removals.isEmpty()) {
+                return;
+            }
+            instance.pauseInCommit();
+            fenced(open -> open.write(before -> {
+                Map<String, String> next = new HashMap<>(before);
+                removals.forEach(next::remove);
+                next.putAll(written);
+                return next;
+            }));
+        }
+
+        private void fenced(Consumer<StateSession> call) {
+            try {
+                call.accept(session);
+            } catch (StateFenceException e) {
+                onSurrender.accept(e.isForeignChange() ? SurrenderReason.STATE_CHANGED : SurrenderReason.FENCED);
+                throw new NotHolderException("fenced");
+            }
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.leasehold.internal.partition.work;
+
+import org.jspecify.annotations.NullMarked;
