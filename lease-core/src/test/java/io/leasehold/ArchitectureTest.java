@@ -26,6 +26,8 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.internal.Workers;
+import io.leasehold.state.ConditionalStateStore;
+import io.leasehold.store.ConditionalLeaseStore;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -129,6 +131,15 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage(BACK_ENDS)
             .because("the election drives every store by its contract alone");
+
+    @ArchTest
+    static final ArchRule THE_INTERNALS_KNOW_NO_BASE_CLASS_OF_A_STORE = noClasses()
+            .that()
+            .resideInAnyPackage(ELECTION, FENCED_STATE, PARTITIONS)
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(ConditionalLeaseStore.class, ConditionalStateStore.class)
+            .because("a wrapper hides the base class, so a store has to be asked what it can do");
 
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES = slices().matching("io.(**)")

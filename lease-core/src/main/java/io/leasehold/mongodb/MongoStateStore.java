@@ -95,6 +95,11 @@ final class MongoStateStore implements StateStore {
     }
 
     @Override
+    public boolean hasConditionalWrites() {
+        return true;
+    }
+
+    @Override
     public boolean isReachedBySession(Object session) {
         return server.transactions().isOwn(session);
     }

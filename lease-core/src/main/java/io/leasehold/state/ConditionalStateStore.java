@@ -50,6 +50,11 @@ public abstract class ConditionalStateStore implements StateStore {
     protected abstract boolean write(@Nullable StateRecord expected, StateRecord next);
 
     @Override
+    public boolean hasConditionalWrites() {
+        return true;
+    }
+
+    @Override
     public final StateHead head() {
         StateRecord found = read();
         seen = found;

@@ -55,6 +55,18 @@ public interface StateStore {
     Map<String, String> snapshot();
 
     /**
+     * Whether the store refuses a write of an older epoch before {@link #snapshot()} can show it, and stores nothing until
+     * an epoch is opened. Otherwise partitions read the {@link #head()} before and after each snapshot. Does no I/O.
+     *
+     * <p>A store that wraps another one should forward this method.
+     *
+     * @return by default false; a wrong {@code true} can give a partition two workers
+     */
+    default boolean hasConditionalWrites() {
+        return false;
+    }
+
+    /**
      * Whether transactions of the application can include the state. If such a database loses its last transactions, the state
      * goes back together with their work, so a new leader accepts the older state.
      *

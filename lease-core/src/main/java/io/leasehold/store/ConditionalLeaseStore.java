@@ -35,6 +35,11 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
             throws LeaseStoreException;
 
     @Override
+    public boolean hasConditionalWrites() {
+        return true;
+    }
+
+    @Override
     public final void initialize() throws LeaseStoreException {
         // The lease has its id from the beginning.
     }

@@ -110,6 +110,19 @@ public interface LeaseStore extends AutoCloseable {
     WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException;
 
     /**
+     * Whether {@link #replace} is one conditional write, and reading an unused lease creates nothing. Partitions then send
+     * fewer requests, because a claim may rest on an older read. If the store can't list its leases, they also search for
+     * them by name. Does no I/O.
+     *
+     * <p>A store that wraps another one should forward this method.
+     *
+     * @return by default false; a wrong {@code true} can lead to two leaders
+     */
+    default boolean hasConditionalWrites() {
+        return false;
+    }
+
+    /**
      * Reads the lease before a renewal or release, in a store that has no conditional write. The leader checks its deadline
      * after this read, and then writes through the result instead of {@link #replace}.
      *

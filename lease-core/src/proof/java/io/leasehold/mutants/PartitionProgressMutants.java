@@ -137,7 +137,7 @@ final class PartitionProgressMutants {
                 changed(
                         "A_POLL_ANSWERS_FOR_FILES",
                         "member/PolledLeaseStore.java",
-                        "store instanceof ConditionalLeaseStore",
+                        "store.hasConditionalWrites()",
                         "true"),
                 changed(
                         "AN_OUTDATED_CACHE_IS_BELIEVED",

@@ -5,10 +5,8 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.internal.FailureCauses;
 import io.leasehold.partition.Partitions;
 import io.leasehold.partition.Partitions.Stores;
-import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
-import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
@@ -104,7 +102,7 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
         }
         // Other kinds of store may create something for each name.
         if (listed.isPresent()
-                || !(lease instanceof ConditionalLeaseStore && first().state() instanceof ConditionalStateStore)) {
+                || !(lease.hasConditionalWrites() && first().state().hasConditionalWrites())) {
             return listed.orElse(0);
         }
         int highest = 0;

@@ -8,7 +8,6 @@ import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.partition.Partitions;
-import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
@@ -97,7 +96,7 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
 
     @Override
     public Map<String, String> readState() {
-        if (states instanceof ConditionalStateStore) {
+        if (states.hasConditionalWrites()) {
             return states.snapshot();
         }
         long before = openEpoch();

@@ -2,7 +2,6 @@ package io.leasehold.internal.partition.member;
 
 import io.leasehold.internal.election.CachingLeaseStore;
 import io.leasehold.internal.partition.member.MemberLease.Heartbeat;
-import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
@@ -54,7 +53,7 @@ final class PolledLeaseStore implements CachingLeaseStore {
     private void accept(LeaseSnapshot found) throws LeaseStoreException {
         Heartbeat before = heartbeat;
         LeaseSnapshot current = observe(unlessOutdated(found));
-        if (store instanceof ConditionalLeaseStore) {
+        if (store.hasConditionalWrites()) {
             polled.set(current);
         }
         // A standby counts the ttl from the moment it sees a renewal.

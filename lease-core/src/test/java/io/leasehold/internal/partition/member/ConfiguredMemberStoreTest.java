@@ -69,4 +69,14 @@ public class ConfiguredMemberStoreTest {
         assertThat(highest).isZero();
         assertThat(names).containsExactly("feeds-0");
     }
+
+    @Test
+    void aWrapperWithConditionalWritesIsSearched() throws LeaseStoreException {
+        claim(3);
+
+        int highest = highestMember(name -> new Partitions.Stores(
+                new ForwardingLeaseStore(cluster.stores(name).lease()), MemoryStores.state()));
+
+        assertThat(highest).isEqualTo(3);
+    }
 }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 public class ElectedMemberLeaseTest {
     private static final Map<String, String> ENTRIES = Map.of("turn.0", "1 0");
 
-    /** A store whose predecessors may write until their successor has opened the state. */
-    private record Opened(Deque<StateHead> heads) implements StateStore {
+    /** Answers each read of the head with the next of the given ones. */
+    private record Opened(Deque<StateHead> heads, boolean hasConditionalWrites) implements StateStore {
         @Override
         public StateHead head() {
             return heads.remove();
@@ -48,8 +48,11 @@ public class ElectedMemberLeaseTest {
     }
 
     private static Map<String, String> read(StateHead... heads) {
-        Partitions.Stores stores =
-                new Partitions.Stores(MemoryStores.lease(), new Opened(new ArrayDeque<>(List.of(heads))));
+        return read(new Opened(new ArrayDeque<>(List.of(heads)), false));
+    }
+
+    private static Map<String, String> read(StateStore state) {
+        Partitions.Stores stores = new Partitions.Stores(MemoryStores.lease(), state);
         MemberLease.Listener listener = new MemberLease.Listener() {
             @Override
             public void changed() {}
@@ -66,5 +69,13 @@ public class ElectedMemberLeaseTest {
         assertThat(read(head(2, 2), head(2, 2))).isEqualTo(ENTRIES);
         assertThatThrownBy(() -> read(head(2, 1), head(2, 1))).isInstanceOf(StateStoreException.class);
         assertThatThrownBy(() -> read(head(1, 1), head(2, 2))).isInstanceOf(StateStoreException.class);
+    }
+
+    @Test
+    void aStateWithConditionalWritesIsReadWithoutItsHead() {
+        Opened state = new Opened(new ArrayDeque<>(List.of(head(2, 2), head(2, 2))), true);
+
+        assertThat(read(state)).isEqualTo(ENTRIES);
+        assertThat(state.heads()).hasSize(2);
     }
 }

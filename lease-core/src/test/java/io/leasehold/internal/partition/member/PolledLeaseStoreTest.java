@@ -145,4 +145,14 @@ public class PolledLeaseStoreTest {
 
         assertThat(reads).hasValue(1);
     }
+
+    @Test
+    void aPollAnswersForAWrapperWithConditionalWrites() throws LeaseStoreException {
+        PolledLeaseStore polled = new PolledLeaseStore(new ForwardingLeaseStore(server), () -> {});
+        PolledLeaseStore.poll(List.of(polled));
+        server.reads = 0;
+
+        assertThat(polled.read()).isEqualTo(server.current);
+        assertThat(server.reads).isZero();
+    }
 }
