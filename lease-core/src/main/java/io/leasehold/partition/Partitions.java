@@ -3,7 +3,9 @@ package io.leasehold.partition;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.partition.MemberElections;
 import io.leasehold.internal.partition.Overview;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.internal.partition.Poller;
 import io.leasehold.internal.partition.Rebalancer;
 import io.leasehold.internal.partition.member.ConfiguredMemberStore;
@@ -12,7 +14,6 @@ import io.leasehold.internal.partition.member.Setup;
 import io.leasehold.internal.partition.work.ForEach;
 import io.leasehold.internal.partition.work.OwnedPartition;
 import io.leasehold.internal.partition.work.Replacements;
-import io.leasehold.internal.term.Terms;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseConfigurationException;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -48,8 +48,7 @@ public final class Partitions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     static {
-        Terms.accessPartitionsWith(partitions ->
-                ((Partitions) partitions).renewals.leases().stream().flatMap(lease -> lease.current().stream()));
+        PartitionWiring.accessWith(partitions -> partitions.wiring);
     }
 
     /**
@@ -79,7 +78,7 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Where one of the leases behind the partitions is kept.
+     * The stores of one member lease.
      *
      * @param lease the store of the lease
      * @param state the store of its state
@@ -106,9 +105,6 @@ public final class Partitions implements AutoCloseable {
             Map<String, List<Integer>> instances,
             @Nullable String failure) {}
 
-    /** The leases since the last start, and the unverified renewals before it. */
-    private record Renewals(List<LeaderLease> leases, long earlier) {}
-
     private final LeaseSettings settings;
     private final int count;
     private final int weight;
@@ -118,19 +114,18 @@ public final class Partitions implements AutoCloseable {
     private Scheduler scheduler = Scheduler.SHARED;
     private Consumer<LeaderLease> preparation = lease -> {};
     private Transactions transactions = Transactions.NONE;
-    private Supplier<String> note = () -> "";
-    private Logger log = LOG;
-    private boolean isHint;
+    private boolean logsOwnership = true;
     private boolean wantsRecords = true;
     private Duration stuckAfter = Duration.ofMinutes(1);
     private boolean started;
     private volatile @Nullable Poller poller;
-    private volatile Renewals renewals = new Renewals(List.of(), 0);
+    private volatile MemberElections elections = new MemberElections(0);
+    private final PartitionWiring wiring = new PartitionWiring(() -> elections.terms());
 
     /**
      * Creates the partitions. {@link #start()} makes this instance take part.
      *
-     * @param settings the settings of the leases behind it, which are named {@code <name>-<number>}
+     * @param settings the settings of the member leases, which are named {@code <name>-<number>}
      * @param count how many partitions there are, the same on all instances; 1 to 10,000
      * @param weight how many partitions this instance gets in relation to others; usually 1
      * @param stores makes the stores of a lease with these settings; the settings' name tells which one. It is called anew
@@ -159,7 +154,7 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Lets the caller add observers and crash detectors to each lease behind the partitions.
+     * Lets the caller add observers and crash detectors to each member lease.
      *
      * @param prepare called for each lease before it is started
      */
@@ -182,16 +177,19 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Lets this instance tell the others something about itself, from the next start on.
+     * Sets this instance's entry in {@link #notes()}, from the next start on.
      *
-     * @param text a short text; asked for often, and written into the store when it has changed
+     * @param text supplies a short text; called often, and stored when it has changed
+     * @deprecated This is wiring for the starter's list of instances. Applications don't need it.
      */
+    @Deprecated
     public synchronized void tellOthers(Supplier<String> text) {
-        note = text;
+        wiring.publishNote(text);
     }
 
     /**
-     * What the instances tell each other about themselves, as this one last saw it. Costs no I/O.
+     * The notes that the instances have published, as this one last read them. The starter builds its list of instances from
+     * them. Costs no I/O.
      *
      * @return the text of each instance, by the id that it has in {@link Status#instances()}
      */
@@ -200,12 +198,14 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Makes the partitions a mere hint for the instances, from the next start on: who has what is not logged, and other
-     * instances may count with another number of partitions.
+     * Makes the partitions only a hint, from the next start on. Ownership isn't logged, and other instances may have another
+     * number of partitions.
+     *
+     * @deprecated This is wiring for the starter. Set {@code lease.spread} instead.
      */
+    @Deprecated
     public synchronized void useAsHint() {
-        log = NOPLogger.NOP_LOGGER;
-        isHint = true;
+        wiring.useAsHint();
     }
 
     /**
@@ -242,14 +242,10 @@ public final class Partitions implements AutoCloseable {
      */
     @Deprecated
     public synchronized void logWarningsOnly() {
-        log = NOPLogger.NOP_LOGGER;
+        logsOwnership = false;
     }
 
-    /**
-     * What the partitions are called.
-     *
-     * @return the name from the settings
-     */
+    /** {@return the name from the settings} */
     public String name() {
         return settings.name();
     }
@@ -262,37 +258,31 @@ public final class Partitions implements AutoCloseable {
      */
     public void check() throws LeaseStoreException {
         try (ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {})) {
-            int listed = store.storesOf(0).lease().highestMember().orElse(0);
-            boolean used = true;
-            for (int number = 0; used; number++) {
-                Stores opened = store.storesOf(number);
-                new LeaderLease(store.settingsOf(number), opened.lease(), opened.state()).check();
-                used = number <= listed || opened.lease().read().epoch() > 0;
-            }
+            store.check();
         }
     }
 
-    /** Takes part, and returns at once. Does nothing if this instance does already. Allowed again after a close. */
+    /** Joins the other instances, and returns at once. Does nothing if already started. Allowed again after a close. */
     public synchronized void start() {
         if (started) {
             return;
         }
-        List<LeaderLease> leases = new CopyOnWriteArrayList<>();
-        renewals = new Renewals(leases, unverifiedRenews());
+        elections = new MemberElections(unverifiedRenews());
         Transactions known = transactions;
         Consumer<LeaderLease> defaults = lease -> {
             lease.joinTransactions(known);
             lease.logWarningsOnly();
         };
         ConfiguredMemberStore store = new ConfiguredMemberStore(
-                settings, stores, defaults.andThen(preparation).andThen(leases::add));
-        Supplier<String> said = note;
-        // As long as a holder's id, and as unlike any other.
+                settings, stores, defaults.andThen(preparation).andThen(elections::add));
+        Supplier<String> note = wiring.note();
+        Logger log = logsOwnership && !wiring.isHint() ? LOG : NOPLogger.NOP_LOGGER;
+        // The random suffix is as long as that of a holder id.
         String id = settings.holderPrefix() + UUID.randomUUID().toString().substring(23);
         Poller next = new Poller(
                 this::setup,
                 setup -> new Rebalancer(
-                        setup, () -> new MemberState.Member(id, weight, said.get()), store, Partition::new),
+                        setup, () -> new MemberState.Member(id, weight, note.get()), store, Partition::new),
                 store::close,
                 log);
         Poller before = poller;
@@ -309,7 +299,7 @@ public final class Partitions implements AutoCloseable {
         return new Setup(
                 settings.name(),
                 count,
-                isHint,
+                wiring.isHint(),
                 wantsRecords,
                 settings.renewInterval().toNanos(),
                 settings.ttl().toNanos(),
@@ -332,12 +322,12 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Does something for each partition that this instance works on, one after the other. A partition goes to another instance
+     * Runs an action for each partition that this instance works on, one after the other. A partition goes to another instance
      * only after the action for it has returned. If the action throws for one partition, it still runs for the
      * others, and then the exception is thrown as it is, also a checked exception or an error. An action that hangs blocks the
      * others; {@link #forEach(Executor, Consumer)} avoids that.
      *
-     * @param action what to do; partitions that are to go away meanwhile are left out
+     * @param action the action; it is skipped for a partition whose work has to stop
      */
     public void forEach(Consumer<Partition> action) {
         forEach.run(owned(), action);
@@ -352,7 +342,7 @@ public final class Partitions implements AutoCloseable {
      * expression.
      *
      * @param executor runs the actions; it must not discard any silently
-     * @param action what to do; partitions that are to go away meanwhile are left out
+     * @param action the action; it is skipped for a partition whose work has to stop
      * @throws java.util.concurrent.RejectedExecutionException if the executor refuses an action; the next call begins with
      *     that partition
      */
@@ -456,28 +446,21 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * How many renewals this instance could not confirm. Costs no I/O.
+     * The number of this instance's unverified renewals. Costs no I/O.
      *
-     * @return the sum of {@link io.leasehold.LeaseStatus#unverifiedRenews()} over the leases behind the partitions
+     * @return the sum of {@link io.leasehold.LeaseStatus#unverifiedRenews()} over the member leases
      */
     public long unverifiedRenews() {
-        Renewals now = renewals;
-        return now.earlier()
-                + now.leases().stream()
-                        .mapToLong(lease -> lease.status().unverifiedRenews())
-                        .sum();
+        return elections.unverifiedRenews();
     }
 
     /**
-     * How many renewals in a row this instance could not confirm. Costs no I/O.
+     * The number of this instance's consecutive unverified renewals. Costs no I/O.
      *
-     * @return the highest {@link io.leasehold.LeaseStatus#unverifiedStreak()} of the leases behind the partitions
+     * @return the highest {@link io.leasehold.LeaseStatus#unverifiedStreak()} of the member leases
      */
     public long unverifiedStreak() {
-        return renewals.leases().stream()
-                .mapToLong(lease -> lease.status().unverifiedStreak())
-                .max()
-                .orElse(0);
+        return elections.unverifiedStreak();
     }
 
     /**

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.QuietLog;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
@@ -230,7 +231,7 @@ class StuckWorkTest {
     void anErrorOfAPollIsReported() {
         Partitions partitions = cluster.start(
                 new Partitions.Handler() {},
-                each -> each.tellOthers(() -> {
+                each -> PartitionWiring.of(each).publishNote(() -> {
                     throw new NoClassDefFoundError("missing");
                 }));
 

@@ -3,6 +3,7 @@ package io.leasehold.spring.autoconfigure;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
@@ -26,7 +27,7 @@ final class KnownInstances extends PartitionsLifecycle implements LeaseInstances
     KnownInstances(Partitions partitions, List<LeaderLease> leases, ApplicationContext context) {
         super(partitions, context);
         this.leases = leases;
-        partitions.tellOthers(() -> own().collect(Collectors.joining("\n")));
+        PartitionWiring.of(partitions).publishNote(() -> own().collect(Collectors.joining("\n")));
     }
 
     /** With a single lease, the partitions do no work, so the shutdown doesn't wait for them. */

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseStores;
@@ -143,7 +144,7 @@ final class Leases {
         Partitions.Stores first = stores(settings.named(settings.name() + FIRST_SUFFIX));
         Partitions.Handler handler = shared.size() == 1 ? new Partitions.Handler() {} : new LeaseSpread(shared);
         Partitions partitions = partitions(settings, shared.size(), first, handler);
-        partitions.useAsHint();
+        PartitionWiring.of(partitions).useAsHint();
         return new KnownInstances(partitions, shared, context);
     }
 

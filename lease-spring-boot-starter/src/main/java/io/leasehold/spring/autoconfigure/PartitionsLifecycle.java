@@ -1,6 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
-import io.leasehold.internal.term.Terms;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ShutdownRenewals;
@@ -22,7 +22,10 @@ class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<Applica
         this.partitions = partitions;
         this.runtime = LeaseRuntime.of(context);
         this.renewals = new ShutdownRenewals(
-                context, ShutdownRenewals.phaseTimeout(context), () -> Terms.ofPartitions(partitions), () -> closed);
+                context,
+                ShutdownRenewals.phaseTimeout(context),
+                () -> PartitionWiring.of(partitions).terms(),
+                () -> closed);
     }
 
     @Override

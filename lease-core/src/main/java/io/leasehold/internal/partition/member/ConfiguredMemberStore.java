@@ -49,11 +49,22 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
         this.preparation = preparation;
     }
 
-    public LeaseSettings settingsOf(int number) {
+    /** See {@link Partitions#check()}. */
+    public void check() throws LeaseStoreException {
+        int listed = first().lease().highestMember().orElse(0);
+        boolean used = true;
+        for (int number = 0; used; number++) {
+            Stores opened = storesOf(number);
+            new LeaderLease(settingsOf(number), opened.lease(), opened.state()).check();
+            used = number <= listed || opened.lease().read().epoch() > 0;
+        }
+    }
+
+    private LeaseSettings settingsOf(int number) {
         return settings.named(settings.name() + "-" + number);
     }
 
-    public Stores storesOf(int number) {
+    private Stores storesOf(int number) {
         Stores found = members.computeIfAbsent(number, unused -> {
             Stores made = stores.apply(settingsOf(number));
             unclosed.add(made.lease());
