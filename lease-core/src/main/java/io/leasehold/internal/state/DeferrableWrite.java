@@ -6,10 +6,12 @@ import io.leasehold.internal.sql.StateQueries;
 import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -19,30 +21,41 @@ import org.jspecify.annotations.Nullable;
  * transaction's thread.
  */
 final class DeferrableWrite {
+    private final TransactionalState state;
     private final StateSession session;
     private final Connection transaction;
     /** Null unless the write was undone. */
     private Dialect.@Nullable Outcome outcome;
 
+    /** Whether the transaction has committed without the write. */
     private boolean committed;
 
-    DeferrableWrite(StateSession session, Connection transaction) {
-        this.session = session;
+    DeferrableWrite(TransactionalState state, Connection transaction) {
+        this.state = state;
+        this.session = state.session;
         this.transaction = transaction;
     }
 
-    /** Like {@link StateSession#join}. If it throws and {@link #isUndone}, call it again without a change. */
-    StateSession.Joined join(Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {
-        return outcome == null ? write(limit, change) : fence(limit, outcome);
+    /** Like {@link TransactionalState#join}. */
+    Transactions.Ending join(Map<String, String> entries) {
+        try {
+            return state.joinWith(this::write, entries, Set.of());
+        } catch (StateStoreException e) {
+            if (outcome == null) {
+                throw e;
+            }
+            return defer(entries, outcome);
+        }
     }
 
-    boolean isUndone() {
-        return outcome != null;
-    }
-
-    /** Whether the transaction has committed without the write. */
-    boolean isDue() {
-        return committed;
+    private Transactions.Ending defer(Map<String, String> entries, Dialect.Outcome ofTransaction) {
+        Transactions.Ending fence = state.joinWith((limit, none) -> fence(limit, ofTransaction), Map.of(), Set.of());
+        return known -> {
+            fence.ended(known);
+            if (committed) {
+                state.commitAfterTransaction(entries, Set.of());
+            }
+        };
     }
 
     private StateSession.Joined write(Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {

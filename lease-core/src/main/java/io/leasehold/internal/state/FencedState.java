@@ -8,33 +8,27 @@ import io.leasehold.internal.term.StateOwner;
 import io.leasehold.internal.transaction.OutcomeUnanswered;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
-import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.StateVersion;
-import java.sql.Connection;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one term. The fence is in the store: the {@link StateSession} refuses every write once a higher epoch has opened
  * the state. The checks of the term here only make a commit fail sooner. Thread-safe.
  */
-public final class FencedState extends TransactionalState implements SizeLimited {
+public final class FencedState extends TransactionalState {
 
     /** Limited, because the thread holds its connection while it retries, and some writes never succeed. */
     private static final long RETRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final StateOwner term;
-    private final StateSession session;
     private final Telemetry telemetry;
     private final Executor workers;
     private final CommitOutcomes outcomes;
@@ -59,9 +53,8 @@ public final class FencedState extends TransactionalState implements SizeLimited
             Executor workers,
             LongConsumer onHigherEpoch,
             Runnable requestStep) {
-        super(transactions);
+        super(session, transactions);
         this.term = term;
-        this.session = session;
         this.telemetry = telemetry;
         this.workers = workers;
         this.outcomes = new CommitOutcomes(term, telemetry.counters(), onHigherEpoch, requestStep);
@@ -94,40 +87,7 @@ public final class FencedState extends TransactionalState implements SizeLimited
     // Route 2: in a transaction on the state's database.
 
     @Override
-    public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
-        if (!isDeferrable(entries, removals)) {
-            return joinWith((limit, update) -> session.join(transaction, limit, update), entries, removals);
-        }
-        DeferrableWrite write = new DeferrableWrite(session, transaction);
-        try {
-            return joinWith(write::join, entries, removals);
-        } catch (StateStoreException e) {
-            if (!write.isUndone()) {
-                throw e;
-            }
-        }
-        Transactions.Ending fence = joinWith(write::join, Map.of(), Set.of());
-        return committed -> {
-            fence.ended(committed);
-            if (write.isDue()) {
-                commitAfterTransaction(entries, removals);
-            }
-        };
-    }
-
-    @Override
-    public Transactions.@Nullable Enlistment enlist(Object transaction) {
-        StateSession.Enlistment own = session.enlist(transaction);
-        return own == null
-                ? null
-                : new ForwardingEnlistment(
-                        own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
-    }
-
-    private Transactions.Ending joinWith(
-            BiFunction<Duration, @Nullable UnaryOperator<Map<String, String>>, StateSession.Joined> join,
-            Map<String, String> entries,
-            Set<String> removals) {
+    public Transactions.Ending joinWith(Write write, Map<String, String> entries, Set<String> removals) {
         requireUsable("commit");
         StateChange change = new StateChange(entries, removals);
         sizeLimit.check(change);
@@ -137,8 +97,8 @@ public final class FencedState extends TransactionalState implements SizeLimited
         };
         try {
             // The time left in the term becomes the transaction's idle timeout, so a frozen leader loses the lock.
-            StateSession.Joined write = join.apply(term.remaining(), change.isEmpty() ? null : update);
-            return committed -> transactionEnded(write, committed, change);
+            StateSession.Joined joined = write.join(term.remaining(), change.isEmpty() ? null : update);
+            return committed -> transactionEnded(joined, committed, change);
         } catch (StateFenceException e) {
             outcomes.fenced(e, 1);
             throw e;
@@ -231,11 +191,6 @@ public final class FencedState extends TransactionalState implements SizeLimited
         return committer.verificationFinished(finalVerification);
     }
 
-    @Override
-    public long sizeLimit() {
-        return session.sizeLimit();
-    }
-
     /** Whether a write or a verification is running. */
     public boolean isBusy() {
         return committer.isBusy();
@@ -255,31 +210,6 @@ public final class FencedState extends TransactionalState implements SizeLimited
     @Override
     public long epoch() {
         return term.epoch();
-    }
-
-    @Override
-    public @Nullable DataSource database() {
-        return session.database();
-    }
-
-    @Override
-    public boolean isReachedBy(Connection connection) {
-        return session.isReachedBy(connection);
-    }
-
-    @Override
-    public boolean leadsElsewhere(Connection connection) {
-        return session.leadsElsewhere(connection);
-    }
-
-    @Override
-    public void tag(Connection transaction) {
-        session.tag(transaction);
-    }
-
-    @Override
-    public void restore(Connection connection) {
-        session.restore(connection);
     }
 
     @Override

@@ -1,27 +1,26 @@
 package io.leasehold.internal.state;
 
+import io.leasehold.state.StateSession;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 
-/** The enlistment of a state that wraps another, and adds its own checks to the write. */
-public record ForwardingEnlistment(
-        Runnable onTag, BiFunction<Map<String, String>, Set<String>, Transactions.Ending> onJoin, Runnable onClose)
+/** A state in a transaction without JDBC. The write passes the state's checks before it reaches the store. */
+record ForwardingEnlistment(TransactionalState state, StateSession.Enlistment stored)
         implements Transactions.Enlistment {
 
     @Override
     public void tag() {
-        onTag.run();
+        stored.tag();
     }
 
     @Override
     public Transactions.Ending join(Map<String, String> entries, Set<String> removals) {
-        return onJoin.apply(entries, removals);
+        return state.joinWith(stored::join, entries, removals);
     }
 
     @Override
     public void close() {
-        onClose.run();
+        stored.close();
     }
 }

@@ -1,10 +1,16 @@
 package io.leasehold.internal.state;
 
 import io.leasehold.state.LeaderState;
+import io.leasehold.state.StateSession;
 import io.leasehold.state.Transactions;
+import java.sql.Connection;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of every commit, for the state of a term and of a partition alike. A commit takes one of three routes, and
@@ -13,8 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * <ol>
  *   <li>Outside a transaction, {@link #commitAlone} writes it at once.
  *   <li>In a transaction on the state's database, {@link Transactions} buffers it. Just before the transaction commits, {@link
- *       #join} writes the buffer on the transaction's connection. That fails if a successor has opened the state, and the
- *       transaction then rolls back.
+ *       #joinWith} writes the buffer within it, for JDBC and MongoDB alike. That fails if a successor has opened the state,
+ *       and the transaction then rolls back.
  *   <li>In any other transaction, it is buffered too. {@link #commitAfterTransaction} writes it once the transaction has
  *       committed, so work can be repeated but not lost.
  * </ol>
@@ -23,12 +29,27 @@ import java.util.concurrent.ConcurrentHashMap;
  * JoinedCommit} holds the buffer.
  */
 public abstract class TransactionalState implements LeaderState, Transactions.TermState {
+    /** Locks and changes the stored state within one transaction, as {@link StateSession#join} describes. */
+    public interface Write {
+        StateSession.Joined join(Duration limit, @Nullable UnaryOperator<Map<String, String>> change);
+    }
+
+    final StateSession session;
     private final Transactions transactions;
     private final Set<String> deferrable = ConcurrentHashMap.newKeySet();
 
-    protected TransactionalState(Transactions transactions) {
+    protected TransactionalState(StateSession session, Transactions transactions) {
+        this.session = session;
         this.transactions = transactions;
     }
+
+    /** Creates a state whose entries are stored in another one. */
+    protected TransactionalState(TransactionalState stored, Transactions transactions) {
+        this(stored.session, transactions);
+    }
+
+    /** The only route into a transaction. Without entries and removals, the transaction is only fenced. */
+    public abstract Transactions.Ending joinWith(Write write, Map<String, String> entries, Set<String> removals);
 
     /**
      * Throws a {@link io.leasehold.NotHolderException} if this process may no longer use the state.
@@ -72,7 +93,7 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
         deferrable.add(key);
     }
 
-    final boolean isDeferrable(Map<String, String> entries, Set<String> removals) {
+    private boolean isDeferrable(Map<String, String> entries, Set<String> removals) {
         return !entries.isEmpty() && removals.isEmpty() && deferrable.containsAll(entries.keySet());
     }
 
@@ -87,5 +108,48 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
     /** Runs the work, and fences its transactions with this state. */
     public final void fenceAll(Runnable work) {
         transactions.fenceAll(this, work);
+    }
+
+    /** The most bytes that all entries may have as JSON. */
+    public final long sizeLimit() {
+        return session.sizeLimit();
+    }
+
+    @Override
+    public final Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
+        return isDeferrable(entries, removals)
+                ? new DeferrableWrite(this, transaction).join(entries)
+                : joinWith((limit, change) -> session.join(transaction, limit, change), entries, removals);
+    }
+
+    @Override
+    public final Transactions.@Nullable Enlistment enlist(Object transaction) {
+        StateSession.Enlistment own = session.enlist(transaction);
+        return own == null ? null : new ForwardingEnlistment(this, own);
+    }
+
+    @Override
+    public final @Nullable DataSource database() {
+        return session.database();
+    }
+
+    @Override
+    public final boolean isReachedBy(Connection connection) {
+        return session.isReachedBy(connection);
+    }
+
+    @Override
+    public final boolean leadsElsewhere(Connection connection) {
+        return session.leadsElsewhere(connection);
+    }
+
+    @Override
+    public final void tag(Connection transaction) {
+        session.tag(transaction);
+    }
+
+    @Override
+    public final void restore(Connection connection) {
+        session.restore(connection);
     }
 }

@@ -4,25 +4,22 @@ import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.partition.member.MemberTerm;
 import io.leasehold.internal.partition.member.PendingAssignments;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
-import io.leasehold.state.Transactions.TermState;
-import java.sql.Connection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 
 /** A term of one instance in one member lease. */
 final class SimulatedTerm implements MemberTerm {
     final SimulatedInstance instance;
     final SimulatedRow row;
     private final long epoch;
-    private final TermState state;
+    private final TransactionalState state;
     private final PendingAssignments pending = new PendingAssignments(this::isHeld);
     private boolean over;
     boolean surrendering;
@@ -62,7 +59,7 @@ final class SimulatedTerm implements MemberTerm {
     }
 
     @Override
-    public TermState state() {
+    public TransactionalState state() {
         return state;
     }
 
@@ -72,28 +69,37 @@ final class SimulatedTerm implements MemberTerm {
     }
 
     @Override
-    public TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
+    public TransactionalState stateIn(
+            String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
         instance.surrenders.put(name, onSurrender);
         return new State(record, onSurrender);
     }
 
     @Override
-    public void requestVerification(TermState record) {
+    public void requestVerification(TransactionalState record) {
         ((State) record).fenced(StateSession::verify);
     }
 
-    private final class State implements TermState {
+    private final class State extends TransactionalState {
         private final StateSession session;
         private final Consumer<SurrenderReason> onSurrender;
 
         State(StateSession session, Consumer<SurrenderReason> onSurrender) {
+            super(session, Transactions.NONE);
             this.session = session;
             this.onSurrender = onSurrender;
         }
 
         @Override
-        public @Nullable DataSource database() {
-            return null;
+        public long epoch() {
+            return epoch;
+        }
+
+        @Override
+        protected void requireUsable(String action) {
+            if (over) {
+                throw new NotHolderException("over");
+            }
         }
 
         @Override
@@ -102,15 +108,13 @@ final class SimulatedTerm implements MemberTerm {
         }
 
         @Override
-        public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
+        public Transactions.Ending joinWith(Write write, Map<String, String> entries, Set<String> removals) {
             throw new StateStoreException("the simulation has no database");
         }
 
         @Override
         public void commitAlone(Map<String, String> entries, Set<String> removals) {
-            if (over) {
-                throw new NotHolderException("over");
-            }
+            requireUsable("commit");
             Map<String, String> written = new HashMap<>(entries);
             if (written.keySet().removeIf(instance::omits) && written.isEmpty() && removals.isEmpty()) {
                 return;

@@ -3,7 +3,7 @@ package io.leasehold.spring.endpoint;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
-import io.leasehold.internal.state.SizeLimited;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
@@ -70,7 +70,10 @@ final class LeaseStateEndpoint {
     RequestRules rulesFor(String name) {
         long heap = Runtime.getRuntime().maxMemory();
         long ofHeap = Math.min(heap / HEAP_SHARE, Integer.MAX_VALUE / 2);
-        long ofStore = statesOf(name).mapToLong(SizeLimited::of).findAny().orElse(Long.MAX_VALUE);
+        long ofStore = statesOf(name)
+                .mapToLong(state -> ((TransactionalState) state).sizeLimit())
+                .findAny()
+                .orElse(Long.MAX_VALUE);
         String remedy = ofStore <= ofHeap
                 ? "That is the limit of the store. Post fewer entries, and leave out whitespace"
                 : "That is 1/" + HEAP_SHARE + " of the heap. Post fewer entries, or enlarge the heap";

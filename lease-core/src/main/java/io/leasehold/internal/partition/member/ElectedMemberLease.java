@@ -7,12 +7,12 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.state.FencedState;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.partition.Partitions;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
-import io.leasehold.state.Transactions.TermState;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -41,12 +41,13 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
         }
 
         @Override
-        public TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
+        public TransactionalState stateIn(
+                String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender) {
             return state().ofPartition(name, epoch, record, onSurrender);
         }
 
         @Override
-        public void requestVerification(TermState record) {
+        public void requestVerification(TransactionalState record) {
             ((FencedState) record).requestVerification();
         }
     }

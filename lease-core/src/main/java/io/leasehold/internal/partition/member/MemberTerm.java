@@ -1,8 +1,8 @@
 package io.leasehold.internal.partition.member;
 
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.StateSession;
-import io.leasehold.state.Transactions.TermState;
 import java.util.function.Consumer;
 
 /** One term of this instance as the holder of a member lease. */
@@ -18,13 +18,13 @@ public interface MemberTerm {
     /** Whether its work has to stop. */
     boolean isSurrendering();
 
-    TermState state();
+    TransactionalState state();
 
     PendingAssignments pending();
 
     /** The state in a partition's record. See {@link io.leasehold.internal.state.FencedState#ofPartition}. */
-    TermState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender);
+    TransactionalState stateIn(String name, long epoch, StateSession record, Consumer<SurrenderReason> onSurrender);
 
     /** Checks in the background that the store still has the last write of a state from {@link #stateIn}. */
-    void requestVerification(TermState record);
+    void requestVerification(TransactionalState record);
 }

@@ -3,12 +3,12 @@ package io.leasehold.internal.partition.work;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.partition.member.Assignment.Layout;
 import io.leasehold.internal.partition.member.MemberTerm;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.partition.Partitions;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
-import io.leasehold.state.Transactions.TermState;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The open state of one partition, apart from the states of the member leases. It is fenced by the partition's epoch. */
-public record PartitionRecord(StateStore store, TermState state) {
+public record PartitionRecord(StateStore store, TransactionalState state) {
     static final String LOST = "The record with the checkpoints is missing. Restore it from a backup, or replace the"
             + " checkpoints to accept the loss.";
 
@@ -83,7 +83,7 @@ public record PartitionRecord(StateStore store, TermState state) {
                     head.epoch(),
                     owned.assignment().opened());
         }
-        TermState state = term.stateIn(owned.toString(), owned.epoch(), session, onSurrender);
+        TransactionalState state = term.stateIn(owned.toString(), owned.epoch(), session, onSurrender);
         if (replacement != null) {
             fill(state, PartitionState.prefixed(replacement, owned.number()));
         } else if (session.entries().isEmpty()) {
@@ -92,7 +92,7 @@ public record PartitionRecord(StateStore store, TermState state) {
         return new PartitionRecord(store, state);
     }
 
-    private static void fill(TermState state, Map<String, String> checkpoints) {
+    private static void fill(TransactionalState state, Map<String, String> checkpoints) {
         Map<String, String> entries = new HashMap<>(checkpoints);
         entries.put(IN_USE, "");
         Set<String> removals = new HashSet<>(state.acknowledged().keySet());

@@ -4,28 +4,22 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
 import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.internal.partition.member.PendingAssignments;
-import io.leasehold.internal.state.ForwardingEnlistment;
-import io.leasehold.internal.state.SizeLimited;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.Transactions;
-import java.sql.Connection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.stream.Collectors;
-import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The checkpoints of one partition: the entries with its prefix, in its record or in the state of its member lease. Nothing is
  * committed once the work has stopped, not even by a transaction that began before.
  */
-public final class PartitionState extends TransactionalState implements SizeLimited {
+public final class PartitionState extends TransactionalState {
     private final OwnedPartition partition;
-    private final Transactions.TermState stored;
+    private final TransactionalState stored;
     private final PendingAssignments pending;
     private final InFlight commits;
     private final String prefix;
@@ -33,11 +27,11 @@ public final class PartitionState extends TransactionalState implements SizeLimi
     /** @param pending what every commit to the stored state has to repeat */
     PartitionState(
             OwnedPartition partition,
-            Transactions.TermState stored,
+            TransactionalState stored,
             PendingAssignments pending,
             InFlight commits,
             Transactions transactions) {
-        super(transactions);
+        super(stored, transactions);
         this.partition = partition;
         this.stored = stored;
         this.pending = pending;
@@ -82,36 +76,6 @@ public final class PartitionState extends TransactionalState implements SizeLimi
     }
 
     @Override
-    public long sizeLimit() {
-        return SizeLimited.of(stored);
-    }
-
-    @Override
-    public @Nullable DataSource database() {
-        return stored.database();
-    }
-
-    @Override
-    public boolean isReachedBy(Connection connection) {
-        return stored.isReachedBy(connection);
-    }
-
-    @Override
-    public boolean leadsElsewhere(Connection connection) {
-        return stored.leadsElsewhere(connection);
-    }
-
-    @Override
-    public void tag(Connection transaction) {
-        stored.tag(transaction);
-    }
-
-    @Override
-    public void restore(Connection connection) {
-        stored.restore(connection);
-    }
-
-    @Override
     public Map<String, String> acknowledged() {
         return select(stored.acknowledged(), partition.number());
     }
@@ -146,27 +110,11 @@ public final class PartitionState extends TransactionalState implements SizeLimi
     }
 
     @Override
-    public Transactions.Ending join(Connection transaction, Map<String, String> entries, Set<String> removals) {
-        return joinWith((all, removed) -> stored.join(transaction, all, removed), entries, removals);
-    }
-
-    @Override
-    public Transactions.@Nullable Enlistment enlist(Object session) {
-        Transactions.Enlistment own = stored.enlist(session);
-        return own == null
-                ? null
-                : new ForwardingEnlistment(
-                        own::tag, (entries, removals) -> joinWith(own::join, entries, removals), own::close);
-    }
-
-    private Transactions.Ending joinWith(
-            BiFunction<Map<String, String>, Set<String>, Transactions.Ending> join,
-            Map<String, String> entries,
-            Set<String> removals) {
+    public Transactions.Ending joinWith(Write write, Map<String, String> entries, Set<String> removals) {
         enter();
         Transactions.Ending ending;
         try {
-            ending = pending.repeat(prefixed(entries), all -> join.apply(all, prefixed(removals)));
+            ending = pending.repeat(prefixed(entries), all -> stored.joinWith(write, all, prefixed(removals)));
         } catch (Throwable e) {
             commits.end();
             partition.joinFailed();

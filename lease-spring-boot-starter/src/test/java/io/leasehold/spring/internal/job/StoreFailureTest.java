@@ -4,7 +4,7 @@ import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.Lease;
-import io.leasehold.internal.state.SizeLimited;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.CatchUpJobTest.InTransaction;
 import io.leasehold.spring.internal.job.CatchUpJobTest.Nightly;
@@ -227,7 +227,7 @@ class StoreFailureTest {
     void aCheckpointThatIsTooLargeIsNotRetried() {
         Instance leader = cluster.lead("01 01:00", Nightly.class);
         Lease term = leader.lease().current().orElseThrow();
-        String value = "x".repeat((int) ((SizeLimited) term.state()).sizeLimit());
+        String value = "x".repeat((int) ((TransactionalState) term.state()).sizeLimit());
         inFirstRun(() -> term.state().commit("position", value));
 
         leader.runUntil("02 01:00");
