@@ -1,8 +1,36 @@
 /**
- * Leader election with fencing tokens: of all processes that contend for a lease, at most one leads at a time. Start with {@link
- * io.leasehold.LeaderLease}. The manual's page {@code lease-core/docs/guarantees.md} has the guarantees in full.
+ * Leader election with fencing tokens: of all processes that contend for a lease, at most one leads at a time.
+ *
+ * <h2>The ten types that an application needs</h2>
+ *
+ * <ul>
+ *   <li>{@code LeaderOnly}, in the starter, runs a job or a listener on the leader only.
+ *   <li>{@link io.leasehold.state.LeaderState} keeps the checkpoints that pass from leader to leader.
+ *   <li>{@code LeaderStream}, in the starter, reads a source that resumes from a position.
+ *   <li>{@code LeadershipAcquired} and {@code LeadershipLost} are the starter's events.
+ *   <li>{@link io.leasehold.LeaderLease} takes part in the election, and {@link io.leasehold.Lease} is one term as leader.
+ *   <li>{@link io.leasehold.partition.Partitions} shares work among all instances, and {@link
+ *       io.leasehold.partition.Partition} is one part of it.
+ *   <li>{@code LeaseTest}, in the starter, lets a test control the leadership.
+ * </ul>
+ *
+ * <h2>The other types</h2>
+ *
+ * <dl>
+ *   <dt>Applications without Spring
+ *   <dd>{@link io.leasehold.LeaseSettings}, {@link io.leasehold.LeaseListener}, and the factory of a store, such as {@link
+ *       io.leasehold.jdbc.JdbcStores}. {@link io.leasehold.LeaseStatus} and {@link io.leasehold.LeaseObserver} are for monitoring.
+ *   <dt>Writing a store
+ *   <dd>{@link io.leasehold.versioned.VersionedStore}, or the low-level interfaces in {@link io.leasehold.store} and {@link
+ *       io.leasehold.state}.
+ *   <dt>Deprecated
+ *   <dd>{@code InvalidSettingException}, {@code LeaseOperation}, {@code LeaseOutcome} and {@code LeasePhase} remain for
+ *       existing programs. Each names its replacement.
+ * </dl>
  *
  * <h2>What is not guaranteed</h2>
+ *
+ * <p>The manual's page {@code lease-core/docs/guarantees.md} has the guarantees in full.
  *
  * <ul>
  *   <li>{@link io.leasehold.Lease#isHeld()} can't stop a side effect that is already in flight. Only a receiver that checks the

@@ -26,25 +26,25 @@ public abstract class ConditionalStateStore implements StateStore {
     /** Cached by {@link #head()}, which precedes every claim, so that {@link #open} saves a read. */
     private volatile @Nullable StateRecord seen;
 
-    /** A store without a connection. */
+    /** For subclasses. Does no I/O. */
     protected ConditionalStateStore() {}
 
     /**
      * Reads the whole state.
      *
-     * @return what is there; null where there is nothing
-     * @throws StateStoreException when it cannot be told, or what is there cannot be understood
+     * @return the stored state; null if there is none
+     * @throws StateStoreException if the state can't be read or parsed
      */
     protected abstract @Nullable StateRecord read();
 
     /**
-     * Writes the state if it still is what was read. One conditional write: no retries, no second look.
+     * Writes the state if it is unchanged. Sends one conditional write, without a retry or a read.
      *
-     * @param expected what has to be there; null for nothing. Its epoch, holder and sequence are enough where it was written
-     *     in another term than {@code next}, because its text may be another version's. A store that writes only the entries
-     *     that differ need not compare the others
+     * @param expected the state that has to be stored; null if there must be none. If it is of another term than
+     *     {@code next}, compare only epoch, holder and sequence, because another release may have formatted it. A store
+     *     that writes only the changed entries needn't compare the others
      * @param next the state to write
-     * @return false where something else was there and nothing was written
+     * @return false if the condition failed and nothing was written
      * @throws StateStoreException when it is not known whether the state was written
      */
     protected abstract boolean write(@Nullable StateRecord expected, StateRecord next);
@@ -161,7 +161,7 @@ public abstract class ConditionalStateStore implements StateStore {
          * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
          *
          * @param transaction the transaction's connection
-         * @param term what the term wrote when it began
+         * @param term the term's first write
          * @throws StateStoreException if the transaction could not be tagged
          */
         default void tag(Connection transaction, StateRecord term) {}
@@ -170,7 +170,7 @@ public abstract class ConditionalStateStore implements StateStore {
          * Removes a term's tag from a connection, if it has one.
          *
          * @param connection the connection, which may be broken
-         * @param term what the term wrote when it began
+         * @param term the term's first write
          */
         default void untag(Connection connection, StateRecord term) {}
 
@@ -178,44 +178,44 @@ public abstract class ConditionalStateStore implements StateStore {
          * Takes a shared lock on the state if the term still owns it. A successor waits for that lock.
          *
          * @param transaction the connection of the transaction
-         * @param limit after so long without a statement the database has to end the transaction, if it can
-         * @param term what the term wrote when it began
-         * @return false where there is no such term any more, and nothing was locked
+         * @param limit the transaction's idle timeout, if the database supports one
+         * @param term the term's first write
+         * @return false if the term no longer owns the state, and nothing was locked
          */
         boolean fence(Connection transaction, Duration limit, StateRecord term);
 
         /**
-         * Writes the state if it still is what is expected, and locks it until the transaction ends.
+         * Writes the state if it is unchanged, and locks it until the transaction ends.
          *
          * @param transaction the connection of the transaction
-         * @param limit as above
-         * @param expected what has to be there
+         * @param limit the transaction's idle timeout
+         * @param expected the state that has to be stored
          * @param next the new state
-         * @return false where something else was there and nothing was written
+         * @return false if the condition failed and nothing was written
          */
         boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next);
 
         /**
-         * Waits until nobody else has locked the state, and locks it until the transaction ends.
+         * Takes an exclusive lock on the state until the transaction ends. Waits for other locks.
          *
          * @param transaction the connection of the transaction
-         * @param limit as above
-         * @return what is there; null where there is nothing
+         * @param limit the transaction's idle timeout
+         * @return the stored state; null if there is none
          */
         @Nullable
         StateRecord lock(Connection transaction, Duration limit);
 
         /**
-         * Does something in a transaction of its own, on another connection, and commits that.
+         * Runs work in a new transaction on another connection, and commits it.
          *
          * @param <T> the type of the result
-         * @param work is given the connection, and the limit
+         * @param work receives the connection and the idle timeout
          * @return the result
          */
         <T extends @Nullable Object> T inTransaction(BiFunction<Connection, Duration, T> work);
 
         /**
-         * A transaction has ended that had locked the state: sets back what was set on its connection.
+         * Restores a connection's settings after a transaction that has locked the state.
          *
          * @param connection the connection, which may be broken
          */

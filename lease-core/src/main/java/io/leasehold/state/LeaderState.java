@@ -83,7 +83,7 @@ public interface LeaderState {
     }
 
     /**
-     * Lets the transaction that this thread is in commit only if this term is still the newest one. Not needed where the
+     * Lets the current thread's transaction commit only if this term is still the newest one. Not needed if the
      * transaction commits something to this state, which has the same effect.
      *
      * @throws IllegalStateException when this thread is in no transaction on the database that this state is in

@@ -1,9 +1,8 @@
 package io.leasehold.state;
 
 /**
- * The state is no longer the writer's: a higher epoch owns it, or somebody else changed it. The writer's term is over. The
- * outcome of the refused commit is unknown to the writer; the successor either read it or never will, and nothing it wrote
- * itself is changed.
+ * A successor has opened the state, or the state was changed externally. The writer's term is over. The writer can't know
+ * whether the successor has seen the refused commit. That commit never overwrites one of the successor.
  */
 public class StateFenceException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -14,7 +13,7 @@ public class StateFenceException extends RuntimeException {
     /** The epoch that was found. */
     private final long foundEpoch;
 
-    /** Whether the state was changed by something that is no leader. */
+    /** Whether the state was changed externally. */
     private final boolean foreignChange;
 
     /**
@@ -33,7 +32,7 @@ public class StateFenceException extends RuntimeException {
     }
 
     /**
-     * A refusal, because the state is not what its own leader wrote last, such as after a repair by hand.
+     * A refusal, because the state was changed externally, for example by hand.
      *
      * @param location the state's path or address
      * @param epoch the epoch of the writer that was refused

@@ -21,7 +21,7 @@ public interface StateSession {
     /**
      * Changes the state atomically, and returns only if no higher epoch had been opened by then.
      *
-     * @param change makes all new entries out of all old ones; may be asked more than once
+     * @param change computes the new entries from the old ones; may be called more than once
      * @throws StateFenceException when a higher epoch was opened; the outcome is unknown
      * @throws StateStoreException when the outcome is unknown for any other reason; a later write settles it
      */
@@ -37,11 +37,11 @@ public interface StateSession {
     }
 
     /**
-     * Looks whether the state still is what this session wrote last, and writes it again where it is gone or has gone back:
-     * somebody deleted it, or restored an older one.
+     * Checks that the store has this session's last write. Repeats the write if the state was deleted, or restored to an
+     * older version.
      *
-     * @throws StateFenceException when a higher epoch was opened, or somebody else changed the state
-     * @throws StateStoreException when that cannot be told, or the outcome of the write is unknown
+     * @throws StateFenceException when a higher epoch was opened, or the state was changed externally
+     * @throws StateStoreException if the read fails, or the outcome of the write is unknown
      */
     void verify();
 
@@ -101,11 +101,11 @@ public interface StateSession {
      * before the transaction commits, because a successor waits for the lock.
      *
      * @param transaction the connection of the transaction
-     * @param limit after so long without a statement the database ends the transaction, where it can
+     * @param limit the transaction's idle timeout, if the database supports one
      * @param change makes the new entries; null to change nothing, and only keep a successor from opening the state until the
      *     transaction has ended
-     * @return to be told how the transaction has ended
-     * @throws StateFenceException when a higher epoch was opened, or somebody else changed the state
+     * @return the callback for the transaction's outcome
+     * @throws StateFenceException when a higher epoch was opened, or the state was changed externally
      * @throws StateStoreException when the state could not be locked or written
      */
     default Joined join(Connection transaction, Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {
@@ -136,7 +136,7 @@ public interface StateSession {
          *
          * @param limit how long this may wait for other transactions
          * @param change makes the new entries; null to only fence the transaction
-         * @return to be told how the transaction has ended
+         * @return the callback for the transaction's outcome
          */
         Joined join(Duration limit, @Nullable UnaryOperator<Map<String, String>> change);
 
@@ -148,11 +148,11 @@ public interface StateSession {
     interface Joined {
 
         /**
-         * The transaction has ended. What it wrote is among the entries from now on, if it was committed.
+         * Reports the end of the transaction. If it has committed, the session's entries include its write from now on.
          *
          * @param committed true if it is known to have committed; otherwise the database is checked
          * @return whether it was committed
-         * @throws StateStoreException when that cannot be told
+         * @throws StateStoreException if the outcome is unknown
          */
         boolean ended(boolean committed);
     }

@@ -7,17 +7,17 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place that holds the state of one lease, fenced by epoch. Safe for use by several threads and processes.
+ * Stores the state of one lease, fenced by epoch. Safe for use by several threads and processes.
  *
  * <p>Opening an epoch seals all lower ones: from then on no commit with a lower epoch is acknowledged.
  */
 public interface StateStore {
 
     /**
-     * Looks once, before anybody relies on it, whether this process may do with the state what it has to. Changes no record.
+     * Checks at startup that this process has the access to the state that it needs. Changes no record.
      *
-     * @throws io.leasehold.store.LeaseConfigurationException when a person has to change something first
-     * @throws StateStoreException when that cannot be told, because the server cannot be reached, say
+     * @throws io.leasehold.store.LeaseConfigurationException if the configuration or the permissions have to be changed
+     * @throws StateStoreException if the check can't be completed, for example because the server is down
      */
     default void check() {
         StateHead unused = head();
@@ -26,8 +26,8 @@ public interface StateStore {
     /**
      * Reads the highest epoch ever opened and the id of the lease that the state belongs to. Changes nothing.
      *
-     * @return what the store remembers
-     * @throws StateStoreException when it cannot be told
+     * @return the head; {@link StateHead#NONE} if the state was never opened
+     * @throws StateStoreException if the read fails
      */
     StateHead head();
 
@@ -39,14 +39,14 @@ public interface StateStore {
      * @param holder the claimant's id
      * @param leaseId the lease's id
      * @return the state, opened
-     * @throws StateFenceException when an epoch as high or higher was opened by another
+     * @throws StateFenceException if another holder has opened this epoch or a higher one
      * @throws StateStoreException when the state cannot be opened: the store failed, or holds contents that cannot be
      *     understood
      */
     StateSession open(long epoch, String holder, String leaseId);
 
     /**
-     * Reads the newest state, for anyone. It may be a moment old, and may hold a commit whose outcome its writer does not
+     * Reads the newest state, on any instance. It may be a moment old, and may hold a commit whose outcome its writer does not
      * know yet. Changes nothing.
      *
      * @return an unmodifiable map

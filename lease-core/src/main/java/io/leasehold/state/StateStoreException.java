@@ -12,7 +12,7 @@ public class StateStoreException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * A failure that nothing else caused.
+     * A failure without a cause.
      *
      * @param message what was tried, where, and what was found
      */
@@ -24,7 +24,7 @@ public class StateStoreException extends RuntimeException {
      * A failure with a cause.
      *
      * @param message what was tried, where, and what was found
-     * @param cause what failed below
+     * @param cause the underlying failure
      */
     public StateStoreException(String message, @Nullable Throwable cause) {
         super(message, cause);

@@ -7,12 +7,12 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions of the application, so that commits of a state can be part of them. The starter brings those of Spring; to
- * be implemented by whoever uses another framework. Safe for use by several threads.
+ * Lets commits of a state join the application's transactions. The starter implements it for Spring. Implement it to use
+ * another transaction framework. Implementations are thread-safe.
  */
 public interface Transactions {
 
-    /** For an application without transactions: each commit of a state is one of its own. */
+    /** For an application without transactions: each commit of a state is written at once. */
     Transactions NONE = new Transactions() {
         @Override
         public boolean join(TermState state, Map<String, String> entries, Set<String> removals) {
@@ -39,7 +39,7 @@ public interface Transactions {
     boolean join(TermState state, Map<String, String> entries, Set<String> removals);
 
     /**
-     * The entries of a state, as the transaction that this thread is in has changed them so far.
+     * The entries of a state, including the changes of the current thread's transaction.
      *
      * @param state the state
      * @return an unmodifiable map
@@ -111,7 +111,7 @@ public interface Transactions {
          * @param transaction the transaction's connection
          * @param entries what to set
          * @param removals the keys to remove
-         * @return to be told, by the same thread, how the transaction has ended
+         * @return the callback for the transaction's outcome; call it on the same thread
          * @throws io.leasehold.NotHolderException when the term is over; the transaction has to be rolled back
          * @throws StateFenceException when a successor has opened the state; likewise
          * @throws StateStoreException when the state could not be locked or written; likewise
@@ -172,7 +172,7 @@ public interface Transactions {
          *
          * @param entries what to set
          * @param removals the keys to remove
-         * @return to be told how the transaction has ended
+         * @return the callback for the transaction's outcome
          */
         Ending join(Map<String, String> entries, Set<String> removals);
 
@@ -180,7 +180,7 @@ public interface Transactions {
         void close();
     }
 
-    /** Waits for the end of a transaction. */
+    /** Receives the outcome of a transaction. */
     interface Ending {
 
         /**

@@ -19,16 +19,16 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
     /** The last successful write, so that a renewal needs no read. */
     private volatile @Nullable LeaseSnapshot written;
 
-    /** A store without a connection. */
+    /** For subclasses. Does no I/O. */
     protected ConditionalLeaseStore() {}
 
     /**
-     * Writes a record if the lease still is what was read. One conditional write: no retries, no second look.
+     * Writes a record if the lease is unchanged. Sends one conditional write, without a retry or a read.
      *
-     * @param expected what has to be there, as {@link #read()} of this or another object of the same lease returned it; an
-     *     epoch of 0 means nothing
+     * @param expected the lease that has to be stored, as {@link #read()} of this or another object of the same lease returned it; an
+     *     epoch of 0 means that the lease doesn't exist
      * @param next the record to write
-     * @return what is there now, as {@link #read()} would return it; null where something else was there and nothing was written
+     * @return the stored lease, as {@link #read()} would return it; null if the condition failed and nothing was written
      * @throws LeaseStoreException when it is not known whether the record was written
      */
     protected abstract @Nullable LeaseSnapshot write(LeaseSnapshot expected, LeaseRecord next)
@@ -83,8 +83,8 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
     }
 
     /**
-     * Writes on a condition that is never true: that the holder's claim is one which nobody makes. Only for stores whose writes
-     * compare the whole contents; they call this from {@link #rehearse()}.
+     * Sends a write whose condition always fails, as a warm-up for {@link #rehearse()}. Safe only in a store whose writes
+     * compare the whole contents.
      *
      * @throws LeaseStoreException when the store cannot be reached
      * @deprecated Leasehold does not call {@link #rehearse()}. Remove the override that calls this method.

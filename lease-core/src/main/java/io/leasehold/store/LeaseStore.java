@@ -7,53 +7,53 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A place that holds one lease.
+ * Stores the record of one lease.
  *
  * <p>Implementations are thread-safe. They only do I/O, and decide neither when a lease expires nor who leads. A store has
  * three answers: yes, no and unknown. Unknown is an exception, and never means that the lease is free.
  */
 public interface LeaseStore extends AutoCloseable {
     /**
-     * Finds out whether the process of a leader has ended, so that nobody has to wait for its ttl. It has nothing to do with
-     * where the lease is kept. Safe for use by several threads.
+     * Finds out whether the process of a leader has ended, so that a standby needn't wait for its ttl. A detector works with
+     * any store. Implementations are thread-safe.
      */
     interface CrashDetector {
         /**
-         * Names this process, in the words of this detector.
+         * Identifies this process, in this detector's own format.
          *
          * @return a text without blanks that no other process ever has; empty if there is none
-         * @throws Exception when there is none
+         * @throws Exception if the process can't be identified
          */
         String process() throws Exception;
 
         /**
-         * Whether a process has ended: all of it, and for good. A wrong {@code true} can lead to two leaders.
+         * Whether a process has ended completely and permanently. A wrong {@code true} can lead to two leaders.
          *
          * @param process its name, which may be another detector's
-         * @param overdue whether it should have renewed the lease by now; called every second, so what costs more than
-         *     microseconds has to wait for that
+         * @param overdue whether it should have renewed the lease by now; this method is called every second, so run
+         *     expensive checks only if this is true
          * @return true only if that is certain
-         * @throws Exception when it is not
+         * @throws Exception if the answer is unknown
          */
         boolean hasEnded(String process, boolean overdue) throws Exception;
     }
 
     /**
-     * Looks once, before anybody relies on it, whether this process may do with the lease what it has to. Changes no record.
+     * Checks at startup that this process has the access to the lease that it needs. Changes no record.
      *
-     * @throws LeaseConfigurationException when a person has to change something first
-     * @throws LeaseStoreException when that cannot be told, because the server cannot be reached, say
+     * @throws LeaseConfigurationException if the configuration or the permissions have to be changed
+     * @throws LeaseStoreException if the check can't be completed, for example because the server is down
      */
     default void check() throws LeaseStoreException {
         LeaseSnapshot unused = read();
     }
 
     /**
-     * Reads the highest epoch, its contents, and the lease's id. Contents that cannot be understood are contents, with a
-     * null record; they are not absent.
+     * Reads the highest epoch, its contents, and the lease's id. Contents that can't be parsed are returned with a null
+     * record. They must not be reported as a missing lease.
      *
-     * @return what is there
-     * @throws LeaseStoreException when it cannot be told what is there
+     * @return the stored lease
+     * @throws LeaseStoreException if the read fails
      */
     LeaseSnapshot read() throws LeaseStoreException;
 
@@ -86,25 +86,24 @@ public interface LeaseStore extends AutoCloseable {
     }
 
     /**
-     * Gives an entirely new lease its random id. Does nothing where another process was faster.
+     * Gives an entirely new lease its random id. Does nothing if another process has done so first.
      *
-     * <p>Called only where {@link #read()} showed no id and nobody remembers one.
+     * <p>Called only if {@link #read()} has shown no id, and neither this process nor the state remembers one.
      *
      * @throws LeaseStoreException when the lease is not new, or cannot be created
      */
     void initialize() throws LeaseStoreException;
 
     /**
-     * Writes a record if the lease still is what the caller has seen.
+     * Writes a record if the lease hasn't changed since the caller read it.
      *
-     * <p>A record with sequence 0 is a claim of a new epoch: it is confirmed for at most one claimant, and only where the
-     * highest epoch below it still is what {@code expected} shows. Any other record prolongs or releases the holder's own
-     * epoch, and doesn't replace another claim. {@code expected} is then what the claim was made on. A write happens entirely
-     * or not at all.
+     * <p>A record with sequence 0 claims a new epoch. At most one claim of an epoch is confirmed, and only if the previous
+     * epoch still matches {@code expected}. Any other record renews or releases the holder's own epoch, and never replaces
+     * another claim. {@code expected} is then the snapshot that preceded the claim. A write is atomic.
      *
      * @param expected the snapshot that the caller's decision rests on
      * @param next the record to write
-     * @return what is known after the write
+     * @return the outcome of the write
      * @throws LeaseStoreException when it is not known whether the record was written
      */
     WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException;
@@ -130,7 +129,7 @@ public interface LeaseStore extends AutoCloseable {
      * and still confirms no renewal without a read. But there is then no pause before the second read, and no deadline check
      * before the write.
      *
-     * @param expected what the claim was made on
+     * @param expected the snapshot that preceded the claim
      * @param own a record of the leader's term
      * @return the result, also of a read that failed; by default empty, which makes the leader call {@code replace}
      * @throws LeaseStoreException when nothing may be written, because this is not the lease that was claimed
@@ -140,9 +139,8 @@ public interface LeaseStore extends AutoCloseable {
     }
 
     /**
-     * Asks to be told when the lease may have changed. It is a hint that saves time: notices may be missing, late or
-     * superfluous, and a store that has none never calls. A store that cannot be watched at present may throw: it is asked
-     * again after a ttl.
+     * Subscribes to changes of the lease, which speeds up a takeover. Notifications may be missing, late or redundant. By
+     * default there are none. If this method throws, it is called again after a ttl.
      *
      * @param onChange called on a thread of the store's choosing; must return at once
      * @return closes the subscription
@@ -163,7 +161,7 @@ public interface LeaseStore extends AutoCloseable {
     /** {@return a path or an address for messages and logs} It must not contain secrets. */
     String location();
 
-    /** Gives back what is kept from call to call, such as a connection. Later calls work, and keep nothing. */
+    /** Releases resources such as a connection. Later calls still work, but hold no resources afterwards. */
     @Override
     default void close() {}
 }

@@ -1,4 +1,7 @@
-/** Random histories of several processes, with faults, pauses and drifting clocks. Only the seed decides. */
+/**
+ * Seeded random histories of several processes, with faults, pauses and drifting clocks. {@code SimulationTest} is the short
+ * run. A newcomer can skip the other classes, which are the simulator.
+ */
 @NullMarked
 package io.leasehold.simulation;
 

@@ -79,7 +79,7 @@ public final class Rebalancer implements MemberLease.Listener {
 
     private long unchangedSinceNs;
 
-    /** What the steps of one poll share. */
+    /** The data that the steps of one poll share. */
     private record Poll(
             Reading reading, Member member, @Nullable MemberTerm main, List<RuntimeException> errors) {
         View view() {
@@ -90,7 +90,7 @@ public final class Rebalancer implements MemberLease.Listener {
             return reading.terms().keySet();
         }
 
-        /** Another member lease mustn't wait for one whose state can't be written. */
+        /** Collects a step's failure, so that one unwritable state doesn't block the other member leases. */
         void attempt(Runnable step) {
             try {
                 step.run();
@@ -116,7 +116,7 @@ public final class Rebalancer implements MemberLease.Listener {
         this.overview = Overview.beforeFirstPoll(setup.count());
     }
 
-    /** Does what is due. Throws if a part of that has failed. */
+    /** Runs all steps, and then throws the first failure. */
     void poll() {
         // 1. Read the member leases and their states. Stop the work that has to stop, even if that read fails.
         runner.all().stream().filter(OwnedPartition::isEnding).forEach(runner::reconcile);
@@ -226,8 +226,8 @@ public final class Rebalancer implements MemberLease.Listener {
             if (visible.member() != term.member() || runner.get(partition) != null) {
                 continue;
             }
-            // If this lease's state was deleted, an old transfer to it looks new until the later owner's state has been
-            // read.
+            // If this lease's state was deleted, an old transfer to it looks new
+            // until the later owner's state has been read.
             boolean isOwnWrite = visible.number() > 0 && view.writerOf(partition) == term.member();
             Assignment next = isOwnWrite || poll.reading.isCurrent()
                     ? lostAssignments.next(partition, visible, poll.own())

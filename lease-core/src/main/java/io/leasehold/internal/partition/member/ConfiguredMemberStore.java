@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The stores that the application's function makes, from a start to its close. Closes each lease store once. */
+/** Creates the stores of the member leases with the application's factory. Closes each lease store once. */
 public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     /** If a store can't list its leases, the search ends after this many unused names in a row. */
     private static final int LOOK_AHEAD = 64;
@@ -196,7 +196,7 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
             record.ifPresent(StateStore::check);
             return record.isPresent();
         } catch (LeaseConfigurationException e) {
-            // An error of the whole store, such as an expired token, is no verdict on the records.
+            // An error of the whole store, such as an expired token, doesn't show that records are unsupported.
             state.check();
             LOG.warn(
                     "{}: the partitions can't have records of their own, so their commits are slower. {}",

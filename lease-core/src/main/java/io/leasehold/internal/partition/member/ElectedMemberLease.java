@@ -108,7 +108,7 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
         return found;
     }
 
-    /** While a successor opens the state, a late write of its predecessor can be visible that no later term knows. */
+    /** While a successor opens the state, a snapshot can show a predecessor's late write that the successor ignores. */
     private long openEpoch() {
         StateHead head = states.head();
         if (head.newest().epoch() != head.epoch()) {

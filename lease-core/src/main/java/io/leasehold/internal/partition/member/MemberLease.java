@@ -17,7 +17,7 @@ public interface MemberLease {
     /** The lease as it was read last. Needs no I/O. */
     Heartbeat heartbeat();
 
-    /** Reads what the holder, whichever instance that is, has committed. */
+    /** Reads the committed state, whichever instance holds the lease. */
     Map<String, String> readState();
 
     /** Whether the lease is vacant, or this instance has just claimed it. Needs no I/O. */
@@ -41,7 +41,7 @@ public interface MemberLease {
     void leave();
 
     /**
-     * What a lease record says.
+     * The fields of a lease record that show whether its holder is alive.
      *
      * @param renewals how often the holder has tried to renew
      * @param vacant whether the lease is released, or doesn't exist

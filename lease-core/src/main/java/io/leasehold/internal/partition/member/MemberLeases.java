@@ -72,7 +72,7 @@ public final class MemberLeases {
         return main;
     }
 
-    /** Counts all leases up to this one as used. Returns whether that is news. */
+    /** Counts all leases up to this one as used. Returns whether that has added any. */
     boolean include(int member) {
         if (member < used || member >= MOST_LEASES || !openUpTo(member)) {
             return false;
@@ -163,8 +163,10 @@ public final class MemberLeases {
         }
     }
 
-    /** Contends for each lease that is in use. An instance without a lease also contends for free ones, until one can be
-     * claimed at once. Leaves the rest. */
+    /**
+     * Contends for each lease that is in use. An instance without a lease also contends for free ones, until one can be
+     * claimed at once. Leaves the other elections.
+     */
     public void reconcile(View view, Set<Integer> own) {
         if (!own.isEmpty()) {
             triedSinceNs.clear();
@@ -209,7 +211,7 @@ public final class MemberLeases {
         }
     }
 
-    /** Opens no lease and contends for none any more. */
+    /** Stops opening leases and joining their elections. */
     public synchronized void close() {
         closed = true;
     }

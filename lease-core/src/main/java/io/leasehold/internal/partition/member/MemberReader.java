@@ -176,7 +176,7 @@ public final class MemberReader {
         return own.stream().anyMatch(sender -> view.state(sender).receivers().contains(member));
     }
 
-    /** Leaves the state of rest for two renew intervals. */
+    /** Polls at the busy rate for two renew intervals. */
     public void stayBusy() {
         busyUntilNs = setup.nowNs() + 2 * setup.intervalNs();
     }

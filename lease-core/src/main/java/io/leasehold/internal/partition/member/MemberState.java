@@ -39,7 +39,7 @@ public record MemberState(
      * An instance.
      *
      * @param id has no line breaks
-     * @param note what it tells the others about itself; may be empty
+     * @param note a text for the other instances; may be empty
      */
     public record Member(String id, int weight, String note) {
         public static Member parse(String text) {
@@ -133,7 +133,7 @@ public record MemberState(
         return ASSIGNMENT + partition;
     }
 
-    /** What the keys of a partition's checkpoints begin with, here and in its record. */
+    /** The key prefix of a partition's checkpoints, here and in its record. */
     public static String prefix(int partition) {
         return CHECKPOINT + partition + ".";
     }

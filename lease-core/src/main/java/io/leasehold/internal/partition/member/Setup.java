@@ -6,7 +6,7 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * What stays the same from a start to the close.
+ * The settings and callbacks of the partitions, fixed from a start to the close.
  *
  * @param isHint whether other instances may have another count; such partitions have no checkpoints
  * @param wantsRecords whether this instance agrees to the switch to partition records

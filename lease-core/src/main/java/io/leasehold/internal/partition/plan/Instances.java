@@ -95,7 +95,7 @@ public final class Instances {
     }
 
     /**
-     * What some of the instances own.
+     * The load of each included instance, by its id.
      *
      * @param ownerOf the member lease that a partition is at, or is about to go to
      */

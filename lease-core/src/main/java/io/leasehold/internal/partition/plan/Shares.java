@@ -8,12 +8,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How many partitions each instance should have: as many as its weight says, rounded down or up, with as few moves as possible.
- * Every instance finds the same answer by itself.
+ * How many partitions each instance should have: a share in proportion to its weight, rounded so that few partitions
+ * move. Every instance computes the same result.
  */
 public final class Shares {
     /**
-     * What one instance has.
+     * An instance's weight and current number of partitions.
      *
      * @param limit how many it accepts; ignored if the limits of all instances leave partitions over
      */

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Chooses the partitions that leave this instance, and their receivers. Safety doesn't depend on it. Used by one thread. */
 public final class TransferPlanner {
-    /** More would wait for each other, and the others can be worked on meanwhile. */
+    /** Partitions move in batches, so that the work on the others continues instead of waiting in a queue. */
     private static final int STOPS_AT_ONCE = 20;
 
-    /** Instances that start together get their shares in one step. One that keeps restarting delays that only so long. */
+    /** Instances that start together get their shares in one step. This limits the wait for one that keeps restarting. */
     private static final int INTERVALS_FOR_NEWCOMERS = 2;
 
     /** Which partitions leave first. The last group never does. */

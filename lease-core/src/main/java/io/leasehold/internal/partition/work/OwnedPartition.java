@@ -28,14 +28,17 @@ public final class OwnedPartition {
     /** The receiver of a partition that stays. */
     public static final int NONE = -1;
 
-    /** A stage moves only forward, except from ENDING back to RUNNING. The thread that enters a stage may make its call. */
+    /** A stage moves only forward, except from ENDING back to RUNNING. Only the thread that enters a stage does its work. */
     public enum Stage {
         NEW,
         /** Waits for a thread. */
         QUEUED,
+        /** Opens the checkpoints. */
         OPENING,
+        /** The handler's {@code begin} runs. */
         BEGINNING,
         RUNNING,
+        /** The handler's {@code end} runs, and then the last commits finish. */
         ENDING,
         /** No work runs, and nothing can commit. */
         STOPPED
@@ -97,7 +100,7 @@ public final class OwnedPartition {
         return inherited;
     }
 
-    /** As it has to be stored now. */
+    /** The assignment to store. Once the record is open, the assignment says so. */
     public Assignment assignment() {
         return record != null ? assignment.confirmed() : assignment;
     }
@@ -111,7 +114,7 @@ public final class OwnedPartition {
         return record;
     }
 
-    /** What the application sees; null until the state is open. */
+    /** The application's view; null until the state is open. */
     public @Nullable Partition partition() {
         return partition;
     }
@@ -187,7 +190,7 @@ public final class OwnedPartition {
         revoked = true;
     }
 
-    /** Unlike other commits, one in a transaction doesn't restore a deleted record. */
+    /** Requests a verification of the record. Unlike other commits, one in a transaction doesn't restore a deleted record. */
     void joinFailed() {
         joinFailed.set(true);
     }

@@ -61,7 +61,7 @@ public final class RecordVerifier {
         }
     }
 
-    /** Other entries may come from a running commit. Only the record's session can tell that from an edit. */
+    /** Unexpected entries may come from a running commit. Only the record's session can tell that from an edit. */
     private static boolean isMissing(OwnedPartition partition) {
         PartitionRecord record = Objects.requireNonNull(partition.record());
         Map<String, String> stored = record.store().snapshot();

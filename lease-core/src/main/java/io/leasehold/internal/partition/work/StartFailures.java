@@ -97,7 +97,7 @@ public final class StartFailures {
                         >= Math.min(longestBackOffNs, setup.pollNs() << Math.min(last.attempts - 1, 6));
     }
 
-    /** Takes note of the own partitions. Forgets the failures of others, once they say nothing about this instance any more. */
+    /** Sets this instance's partitions. Forgets the failures of those that have left, except recent refusals. */
     public synchronized void update(Set<Integer> ownedNow) {
         owned = ownedNow;
         long nowNs = setup.nowNs();
