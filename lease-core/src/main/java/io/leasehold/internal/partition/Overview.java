@@ -31,7 +31,7 @@ public record Overview(
     }
 
     /** @param abandoned the member leases whose partitions are free, although their holder may not be silent yet */
-    public static Overview of(
+    static Overview of(
             View view, Instances instances, Set<Integer> abandoned, int share, @Nullable String stateFailure) {
         Map<String, List<Integer>> partitions = instances.partitions();
         partitions.replaceAll((instance, numbers) -> numbers.stream()

@@ -357,7 +357,7 @@ public final class Rebalancer implements MemberLease.Listener {
         before.runner.all().forEach(runner::add);
     }
 
-    public MemberLeases leases() {
+    MemberLeases leases() {
         return leases;
     }
 

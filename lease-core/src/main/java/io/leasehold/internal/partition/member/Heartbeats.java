@@ -27,7 +27,7 @@ public final class Heartbeats {
     }
 
     /** Returns whether the lease has changed hands or was released. */
-    public boolean observe(int member, Heartbeat heartbeat, long atNs) {
+    boolean observe(int member, Heartbeat heartbeat, long atNs) {
         nowNs = atNs;
         Seen before = of(member);
         if (!heartbeat.continues(before.heartbeat)) {

@@ -53,7 +53,7 @@ public final class MemberLeases {
     }
 
     /** The terms of this instance, by member lease. */
-    public SortedMap<Integer, MemberTerm> terms() {
+    SortedMap<Integer, MemberTerm> terms() {
         SortedMap<Integer, MemberTerm> terms = new TreeMap<>();
         for (MemberLease lease : all) {
             MemberTerm term = lease.term();

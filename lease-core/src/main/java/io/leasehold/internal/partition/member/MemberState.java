@@ -42,7 +42,7 @@ public record MemberState(
      * @param note a text for the other instances; may be empty
      */
     public record Member(String id, int weight, String note) {
-        public static Member parse(String text) {
+        static Member parse(String text) {
             int blank = text.indexOf(' ');
             String[] lines = text.substring(blank + 1).split("\n", 2);
             return new Member(lines[0], Integer.parseInt(text.substring(0, blank)), lines.length == 1 ? "" : lines[1]);
@@ -63,7 +63,7 @@ public record MemberState(
      * @param refused the partitions that it can't begin
      */
     public record Offer(String id, long epoch, boolean main, boolean records, int limit, Set<Integer> refused) {
-        public static Offer parse(String text) {
+        static Offer parse(String text) {
             String[] lines = text.split("\n", -1);
             String[] words = lines[1].split(" ", -1);
             return new Offer(
@@ -153,7 +153,7 @@ public record MemberState(
     }
 
     /** The checkpoints with their full keys, by {@link #prefix}. */
-    public Map<String, Map<String, String>> checkpoints() {
+    Map<String, Map<String, String>> checkpoints() {
         Map<String, Map<String, String>> byPrefix = new HashMap<>();
         entries.forEach((key, value) -> {
             if (key.startsWith(CHECKPOINT)) {

@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 /** The running instances at one poll, and what each of them owns. An instance can hold several member leases. */
 public final class Instances {
     /**
-     * @param lease the member lease that transfers to it go to
+     * One running instance.
+     *
+     * @param lease the member lease that receives its transfers
      * @param offer null for a release without records
      * @param steady whether it may get partitions
      */
@@ -28,7 +30,7 @@ public final class Instances {
             return member.id();
         }
 
-        public boolean refuses(int partition) {
+        boolean refuses(int partition) {
             return offer != null && offer.refused().contains(partition);
         }
     }

@@ -17,7 +17,7 @@ public final class Shares {
      *
      * @param limit how many it accepts; ignored if the limits of all instances leave partitions over
      */
-    record Load(int weight, int partitions, int limit) {}
+    public record Load(int weight, int partitions, int limit) {}
 
     private final SortedMap<String, Load> loads;
     private final Map<String, Integer> targets = new HashMap<>();

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /** One assignment to this instance, from its write until the work has stopped. {@link PartitionRunner} drives it. Thread-safe. */
 public final class OwnedPartition {
     /** The receiver of a partition that stays. */
-    public static final int NONE = -1;
+    static final int NONE = -1;
 
     /** A stage moves only forward, except from ENDING back to RUNNING. Only the thread that enters a stage does its work. */
     public enum Stage {
@@ -229,7 +229,7 @@ public final class OwnedPartition {
     }
 
     /** Runs an action, unless the work has to stop. The partition doesn't move meanwhile. */
-    public void run(Consumer<Partition> action) {
+    void run(Consumer<Partition> action) {
         Partition opened = partition;
         if (opened == null || !running.tryBegin()) {
             return;
@@ -247,7 +247,7 @@ public final class OwnedPartition {
     }
 
     /** Runs an action on an executor, unless the same one hasn't finished yet. */
-    public void submit(Executor executor, Consumer<Partition> action) {
+    void submit(Executor executor, Consumer<Partition> action) {
         if (!submitted.add(action.getClass())) {
             return;
         }

@@ -55,7 +55,7 @@ public record PartitionRecord(StateStore store, TransactionalState state) {
      * @param name the name of the partitions
      * @param replacement the new checkpoints; null to keep the stored ones
      */
-    public static PartitionRecord open(
+    static PartitionRecord open(
             String name,
             StateStore store,
             OwnedPartition owned,

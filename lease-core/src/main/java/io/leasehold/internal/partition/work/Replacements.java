@@ -66,7 +66,8 @@ public final class Replacements {
     }
 
     /** The caller has to complete the request. */
-    public @Nullable Request take(int partition) {
+    @Nullable
+    Request take(int partition) {
         return waiting.remove(partition);
     }
 

@@ -75,7 +75,7 @@ public final class StartFailures {
     }
 
     /** Refuses a partition at once, after a failure that has already been retried for long. */
-    public synchronized void refuse(int partition, Kind kind, String problem, String detail) {
+    synchronized void refuse(int partition, Kind kind, String problem, String detail) {
         refusedAtNs = setup.nowNs();
         recovered = false;
         failures.put(partition, new Failure(ATTEMPTS, refusedAtNs, kind, problem + HANDED_ON + detail));
