@@ -262,7 +262,7 @@ class IntegrationEndpointsTest {
         new ApplicationContextRunner()
                 .withConfiguration(StarterAutoConfigurations.all())
                 .withConfiguration(AutoConfigurations.of(IntegrationAutoConfiguration.class))
-                .withPropertyValues(Replica.PROPERTIES)
+                .withPropertyValues(Replica.properties())
                 .withPropertyValues("lease.listeners=role:orders")
                 .withBean(LeaseStore.class, () -> store)
                 .withBean("input", QueueChannel.class)

@@ -238,7 +238,7 @@ class IntegrationSourcesTest {
     }
 
     private ApplicationContextRunner runner() {
-        return application().withPropertyValues(Replica.PROPERTIES).withBean(LeaseStore.class, () -> store);
+        return application().withPropertyValues(Replica.properties()).withBean(LeaseStore.class, () -> store);
     }
 
     private ApplicationContextRunner application() {

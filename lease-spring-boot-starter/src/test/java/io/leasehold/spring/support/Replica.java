@@ -36,7 +36,7 @@ public record Replica(ConfigurableApplicationContext context, LeaderLease lease,
         implements AutoCloseable {
 
     /** The ttl is long, so that a slow machine ends no term. */
-    public static final String[] PROPERTIES = {
+    private static final String[] PROPERTIES = {
         "lease.name=orders", "lease.ttl=1h", "lease.renew-interval=150ms", "lease.drain-timeout=25s",
     };
 
@@ -46,6 +46,10 @@ public record Replica(ConfigurableApplicationContext context, LeaderLease lease,
             .renewInterval(Duration.ofMillis(150))
             .drainTimeout(Duration.ofMillis(700))
             .build();
+
+    public static String[] properties() {
+        return PROPERTIES.clone();
+    }
 
     /** For a test that waits until a stop is overdue. */
     public static void shortDrain(ConfigurableApplicationContext context) {

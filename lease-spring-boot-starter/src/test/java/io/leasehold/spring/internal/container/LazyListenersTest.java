@@ -29,7 +29,7 @@ class LazyListenersTest {
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
     private final ApplicationContextRunner standby = new ApplicationContextRunner()
             .withUserConfiguration(Replica.Application.class, WhatFollowsTest.Jms.class)
-            .withPropertyValues(Replica.PROPERTIES)
+            .withPropertyValues(Replica.properties())
             .withPropertyValues("listener.id=payments")
             .withBean(LeaseStore.class, () -> store);
 

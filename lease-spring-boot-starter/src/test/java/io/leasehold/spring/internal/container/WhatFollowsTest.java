@@ -47,7 +47,7 @@ class WhatFollowsTest {
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
     private final ApplicationContextRunner standby = new ApplicationContextRunner()
             .withUserConfiguration(Replica.Application.class, Jms.class)
-            .withPropertyValues(Replica.PROPERTIES)
+            .withPropertyValues(Replica.properties())
             .withPropertyValues("listener.id=payments")
             .withBean(io.leasehold.store.LeaseStore.class, () -> store);
 

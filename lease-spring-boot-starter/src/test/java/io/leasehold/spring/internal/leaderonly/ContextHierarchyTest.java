@@ -44,7 +44,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 class ContextHierarchyTest {
     private final ApplicationContextRunner starter = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())
-            .withPropertyValues(Replica.PROPERTIES);
+            .withPropertyValues(Replica.properties());
     private final ApplicationContextRunner withLease = starter.withUserConfiguration(TestLeaseConfiguration.class);
 
     @Test

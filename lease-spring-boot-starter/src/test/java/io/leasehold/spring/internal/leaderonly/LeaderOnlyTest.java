@@ -52,7 +52,7 @@ class LeaderOnlyTest {
     private ApplicationContextRunner runner() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-                .withPropertyValues(Replica.PROPERTIES)
+                .withPropertyValues(Replica.properties())
                 .withBean(LeaseStore.class, () -> store);
     }
 

@@ -55,7 +55,7 @@ class OtherAdviceTest {
     private final AtomicInteger attempts = new AtomicInteger();
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-            .withPropertyValues(Replica.PROPERTIES)
+            .withPropertyValues(Replica.properties())
             .withUserConfiguration(TestLeaseConfiguration.class, Resilience.class)
             .withBean(Work.class);
 

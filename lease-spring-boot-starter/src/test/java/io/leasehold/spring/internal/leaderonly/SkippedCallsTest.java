@@ -54,7 +54,7 @@ class SkippedCallsTest {
     private final ListenerContainer container = new ListenerContainer("source", source);
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-            .withPropertyValues(Replica.PROPERTIES)
+            .withPropertyValues(Replica.properties())
             .withBean(LeaseStore.class, () -> store)
             .withBean(ListenerSource.class, () -> () -> Stream.of(container));
 

@@ -27,7 +27,7 @@ class UnprocessedBeansTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
-            .withPropertyValues(Replica.PROPERTIES)
+            .withPropertyValues(Replica.properties())
             .withBean(LeaseStore.class, MemoryStores::lease);
 
     record EarlyPostProcessor(Work work) implements BeanPostProcessor, Ordered {
