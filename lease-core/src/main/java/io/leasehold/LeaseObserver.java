@@ -94,7 +94,7 @@ public interface LeaseObserver {
         ABANDONED,
         /** The renew is known to be in the store, and nothing higher is. */
         CONFIRMED,
-        /** The renew was written and could not be confirmed. */
+        /** The renewal was written, but is unverified. */
         UNVERIFIED,
         /** A higher epoch, or another claim of the same one, was found. */
         SUPERSEDED,

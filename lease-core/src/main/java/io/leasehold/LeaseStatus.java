@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastConfirmed when the last renew, or the claim, of the current term was confirmed, by the wall clock; null on a
  *     standby
  * @param sinceConfirmed the time since then, by the monotonic or the wall clock, whichever shows more; zero on a standby
- * @param unverifiedRenews how many renewals could not be confirmed: the sum of {@link LeaseCounts.RenewOutcome#UNVERIFIED}
+ * @param unverifiedRenews how many renewals were unverified: the sum of {@link LeaseCounts.RenewOutcome#UNVERIFIED}
  *     and {@link LeaseCounts.RenewOutcome#FAILED}. A renewal that hangs counts when the leader steps down for lack of it, and
  *     at the latest at the deadline. One that is refused because another instance leads doesn't count
  * @param unverifiedStreak how many of them there were in a row; 0 again once a renewal is confirmed, or this process has

@@ -50,7 +50,7 @@
  * <p>The lease is released only after the listeners have returned. The leader keeps renewing while it waits for them, at most for
  * the step-down timeout. The lease then expires.
  *
- * <h2>The leader that cannot confirm</h2>
+ * <h2>Unverified renewals</h2>
  *
  * <p>A leader prefers to stay, and a standby never guesses. If both gave up after a failed read, a short outage of the store
  * would leave no leader. If both went on, there would be two. A standby whose read fails cannot tell whether a leader is alive,
@@ -58,7 +58,7 @@
  * until then.
  *
  * <p>That preference is capped at one ttl after the last confirmation, less the margin. Without the cap, a leader whose reads
- * fail while its writes succeed would never see its successor. A renewal that is not confirmed never moves the deadline, and
+ * fail while its writes succeed would never see its successor. An unverified renewal never moves the deadline, and
  * counts in {@link io.leasehold.LeaseStatus#unverifiedRenews()}. The work begins to stop at the drain point, and the term is
  * over at the deadline.
  *

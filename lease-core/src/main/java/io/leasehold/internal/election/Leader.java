@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Renews the lease during one term, and releases it when the term's work has stopped. The documentation of the package {@link
- * io.leasehold} explains the rules for a renewal that can't be confirmed. Used by one thread at a time.
+ * io.leasehold} explains the rules for an unverified renewal. Used by one thread at a time.
  *
  * <p>A store with conditional writes renews in one call. A file system has none, so the file store returns a {@link
  * PreparedWrite}: the result of a read, which this class checks against the deadline before it writes.

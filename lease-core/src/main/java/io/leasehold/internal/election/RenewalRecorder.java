@@ -67,7 +67,7 @@ final class RenewalRecorder {
     void unverified(Exception cause) {
         note(Outcome.UNVERIFIED, cause);
         count(RenewOutcome.UNVERIFIED);
-        warn("a renewal could not be confirmed", cause);
+        warn("a renewal could not be confirmed, and counts as unverified", cause);
     }
 
     void failed(Exception cause) {

@@ -200,7 +200,10 @@ public class UnverifiedRenewalTest {
             leader.pass(RENEW.plus(PAUSE));
             assertRenewedUnverified();
             assertThat(files.calls()).filteredOn(OWN_READ).hasSize(2);
-            assertThat(log.warnings()).singleElement().asString().contains("could not be confirmed", "term-1.json");
+            assertThat(log.warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("could not be confirmed", "counts as unverified", "term-1.json");
         }
         files.heal();
         leader.pass(PAUSE);
