@@ -152,7 +152,7 @@ public final class FileStateStore implements StateStore {
             Session session = new Session(leaseId, holder, epoch, entries, identity);
             session.seed();
             if (directory.isOfPartition() || epochs.size() >= MAX_SEGMENTS) {
-                // Other states are cleaned up by their first verify, which a partition may never get.
+                // Normally the first verify() cleans up, but a partition's record may never be verified.
                 cleanUp(epoch);
             }
             return session;

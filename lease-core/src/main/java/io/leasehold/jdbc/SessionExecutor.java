@@ -106,7 +106,7 @@ final class SessionExecutor {
         openLeases++;
     }
 
-    /** After the last lease, waits up to a timeout until all connections are returned. Later calls still work. */
+    /** If no lease is open any more, waits up to the timeout for all connections to be returned. Later calls still work. */
     void leaseClosed() {
         synchronized (this) {
             openLeases--;

@@ -37,7 +37,7 @@ final class ApiObject<T extends HasMetadata> {
             Set.of(HttpURLConnection.HTTP_CONFLICT, HttpURLConnection.HTTP_NOT_FOUND);
     /** Matches a refusal by a quota, a policy or a webhook, which a Role can't fix. */
     private static final Pattern ADMISSION = Pattern.compile("exceeded quota|denied (the )?request");
-    /** Matches cluster faults that can persist. Other reasons aren't shown, because they may quote the object. */
+    /** The server's messages about lasting cluster faults. They are safe to log, while others may quote the object. */
     private static final Pattern CLUSTER_FAULT = Pattern.compile("failed calling webhook|etcdserver: ");
 
     private final KubernetesStores api;

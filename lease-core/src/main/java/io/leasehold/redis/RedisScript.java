@@ -16,7 +16,7 @@ record RedisScript(String text, String digest) {
      * record, the channel, and pairs of a further field and its value.
      *
      * <p>The notification is only a hint, so the write succeeds even if the user may not publish. PERSIST removes any
-     * expiry, because an expired key would be a lost lease. It comes first, because a server with full memory refuses
+     * expiry, because an expired key would be a lost lease. PERSIST runs first, because a server with full memory refuses
      * HSET only as the first write of a script.
      */
     static final RedisScript WRITE_LEASE = of("""

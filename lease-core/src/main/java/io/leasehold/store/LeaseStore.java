@@ -109,9 +109,10 @@ public interface LeaseStore extends AutoCloseable {
     WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException;
 
     /**
-     * Whether {@link #replace} is one conditional write, and reading an unused lease creates nothing. Partitions then send
-     * fewer requests, because a claim may rest on an older read. If the store can't list its leases, they also search for
-     * them by name. Does no I/O.
+     * Whether {@link #replace} is one conditional write, and reading an unused lease creates nothing. Does no I/O.
+     *
+     * <p>If so, partitions base their claims on one shared poll. They also probe for member leases by name, unless the store
+     * implements {@link #highestMember()}.
      *
      * <p>A store that wraps another one should forward this method.
      *
@@ -125,9 +126,9 @@ public interface LeaseStore extends AutoCloseable {
      * Reads the lease before a renewal or release, in a store that has no conditional write. The leader checks its deadline
      * after this read, and then writes through the result instead of {@link #replace}.
      *
-     * <p>A store that wraps another one should forward this method. If it doesn't, the file store reads within {@code replace},
-     * and still confirms no renewal without a read. But there is then no pause before the second read, and no deadline check
-     * before the write.
+     * <p>A store that wraps another one should forward this method. Otherwise the file store does the read within
+     * {@code replace}. A renewal still needs a successful read to be confirmed. But a failed read is retried without a pause,
+     * and the deadline isn't checked before the write.
      *
      * @param expected the snapshot that preceded the claim
      * @param own a record of the leader's term

@@ -25,7 +25,7 @@ public record PreparedWrite(Finding finding, @Nullable LeaseStoreException failu
         UNREADABLE
     }
 
-    /** Writes the leader's own term without reading it first. */
+    /** Writes the leader's renewal or release. It doesn't repeat the read of {@link LeaseStore#prepare}. */
     @FunctionalInterface
     public interface Writer {
         /**

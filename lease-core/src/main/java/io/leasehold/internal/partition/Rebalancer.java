@@ -53,11 +53,11 @@ import org.slf4j.LoggerFactory;
  * Decides what one instance does with the partitions. The numbered comments in {@link #poll()} show the algorithm. Each poll
  * derives all of it again, so the next poll repeats whatever has failed. Polls come from one thread, which writes all assignments.
  *
- * <p>A partition has one worker because each assignment is written once. Only the member lease that it names can write the next
+ * <p>A partition has one worker because an assignment never changes its owner. Only that member lease can write the next
  * one, in its fenced state, and does so only after its work has stopped. An old view costs time, but never causes a second worker.
  */
 public final class Rebalancer implements MemberLease.Listener {
-    /** After this time without a new assignment, the receivers' copies of transferred checkpoints are acknowledged. */
+    /** After this time without a new assignment, the receivers have stored their checkpoints, and the sender deletes its copies. */
     private static final int INTERVALS_BEFORE_CLEAN_UP = 60;
 
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
@@ -229,6 +229,7 @@ public final class Rebalancer implements MemberLease.Listener {
             // If this lease's state was deleted, an old transfer to it looks new
             // until the later owner's state has been read.
             boolean isOwnWrite = visible.number() > 0 && view.writerOf(partition) == term.member();
+            // The next number is the visible one plus 1, unless an assignment was lost.
             Assignment next = isOwnWrite || poll.reading.isCurrent()
                     ? lostAssignments.next(partition, visible, poll.own())
                     : null;
@@ -316,8 +317,8 @@ public final class Rebalancer implements MemberLease.Listener {
     }
 
     /**
-     * After a restart, this instance can get a spare lease before that of its crashed predecessor. Call it before new elections begin,
-     * because an election knows no holder before its first read.
+     * The other member leases that this instance may take over. After a restart, it can get a spare lease before that of its
+     * crashed predecessor. Call this before new elections begin, because an election knows no holder before its first read.
      */
     private Set<Integer> abandoned(Poll poll) {
         return leases.used().stream()

@@ -80,7 +80,7 @@ final class StoreAdvice {
                 : "";
     }
 
-    /** Explains why a store on a server has no factory. */
+    /** The error for a selected store that isn't available. It names what is missing. */
     LeaseConfigurationException unavailable(String property, Store store) {
         Missing missing = missingFor(store);
         if (missing == null) {

@@ -128,7 +128,7 @@ class InboundEndpoint {
         }
     }
 
-    /** Gives a refused message back. Returns normally only if the endpoint can no longer acknowledge it. */
+    /** Gives a refused message back. Throws if the endpoint would otherwise acknowledge it. */
     void giveBack(Message<?> message, RuntimeException refusal) {
         AcknowledgmentCallback callback = StaticMessageHeaderAccessor.getAcknowledgmentCallback(message);
         if (callback != null && !callback.isAcknowledged()) {

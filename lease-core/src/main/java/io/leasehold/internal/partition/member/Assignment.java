@@ -3,7 +3,7 @@ package io.leasehold.internal.partition.member;
 import java.util.Locale;
 
 /**
- * Names the owner of a partition. Each assignment is written once, by the member lease that the previous one names.
+ * Names the owner of a partition. Only the previous owner writes an assignment, and a rewrite never changes its owner.
  *
  * @param number higher than that of every earlier assignment of the partition; the epoch of its worker
  * @param member the number of the member lease that owns the partition

@@ -34,7 +34,7 @@ public final class AssignmentWriter {
         this.stored = view.state(term.member());
     }
 
-    /** Writes the next assignment of a partition, together with the checkpoints that belong to the previous one. */
+    /** Adds the next assignment of a partition, together with the checkpoints that belong to the previous one. */
     public void take(int partition, Assignment next) {
         Map<String, String> checkpoints =
                 next.layout() == Layout.RECORD ? Map.of() : view.checkpoints(view.writerOf(partition), partition);
@@ -72,14 +72,14 @@ public final class AssignmentWriter {
         removals.addAll(view.checkpoints(term.member(), partition).keySet());
     }
 
-    /** Writes which instance holds the lease. */
+    /** Adds the entries that describe the lease's holder. */
     public void describe(Member member, Offer offer) {
         set(MemberState.MEMBER, member.toString());
         set(MemberState.COUNT, String.valueOf(setup.isHint() ? 0 : setup.count()));
         set(MemberState.OFFER, offer.toString());
     }
 
-    /** Marks the lease as free. */
+    /** Removes the holder's entries with the next commit, which marks the lease as free. */
     public void free() {
         List.of(MemberState.MEMBER, MemberState.OFFER).forEach(this::remove);
     }
@@ -113,7 +113,12 @@ public final class AssignmentWriter {
         return taken;
     }
 
-    /** Writes the assignments that name the receivers of partitions whose work has stopped. */
+    /**
+     * Writes at once the assignments that name the receivers of partitions whose work has stopped.
+     *
+     * @param partitions empty to write only the offer
+     * @param offer null to keep the stored one
+     */
     public static void transfer(MemberTerm term, List<OwnedPartition> partitions, @Nullable Offer offer) {
         Map<String, String> transfers = new HashMap<>();
         for (OwnedPartition partition : partitions) {

@@ -210,6 +210,7 @@ public final class PartitionRunner {
         }
     }
 
+    /** If the handler throws, the partition returns to RUNNING, so that {@link #stop} tries again. */
     private void end(OwnedPartition partition) {
         try {
             setup.handler().end(Objects.requireNonNull(partition.partition()));

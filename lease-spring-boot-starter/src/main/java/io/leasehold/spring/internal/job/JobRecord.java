@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param next the first scheduled time after the last completed run
  * @param completed the latest scheduled time that must not run again
  * @param last the scheduled time of the last run
- * @param failed whether that run has thrown an exception
+ * @param failed whether that run has thrown an exception or rolled back
  */
 record JobRecord(
         String schedule,

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /**
- * One call of a job by the scheduler. It is an attribute of the method's invocation, so it passes through {@code @Async} and
+ * One scheduled time of a job. It is an attribute of the method's invocation, so it passes through {@code @Async} and
  * {@code @Retryable}. Its attempts may come from several threads, and never overlap.
  */
 public final class ScheduledRun {
@@ -77,7 +77,7 @@ public final class ScheduledRun {
         onStoreFailure = listener;
     }
 
-    /** Whether the latest attempt was such a one. True only once for each attempt. */
+    /** Whether the store has failed the latest attempt before it completed. True only once for each attempt. */
     boolean claimRetry() {
         return retryable.getAndSet(false);
     }
@@ -140,7 +140,9 @@ public final class ScheduledRun {
             throw failure;
         } finally {
             TIME.remove();
-            succeeded = history.end(term, time, joined == null ? threw : !returned, joined) && history.isStored();
+            // An exception of the commit doesn't count here, because the record shows whether it has committed.
+            boolean methodFailed = joined == null ? threw : !returned;
+            succeeded = history.end(term, time, methodFailed, joined) && history.isStored();
             // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
             retryable.set(failedByStore && !isCutOff(term) && !history.hasCompleted(time));
         }

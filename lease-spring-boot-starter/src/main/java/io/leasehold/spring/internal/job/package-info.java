@@ -7,7 +7,9 @@
  * in this order:
  *
  * <ol>
- *   <li>The scheduler calls the job, which creates a {@code ScheduledRun}. {@code CronJob.run} is the simplest case.
+ *   <li>When a term begins, {@code ManagedLease.onAcquired} calls each job's {@code onTerm}, through {@code LeaseJobs}.
+ *       A {@code CatchUpJob} plans its first run there.
+ *   <li>The scheduler calls the job. Each time has a {@code ScheduledRun}. {@code CronJob.run} is the simplest case.
  *   <li>{@code JobTask.run} calls the bean's proxy, and attaches the run to that invocation.
  *   <li>{@code LeaderOnlyAdvice.invoke}, in the package {@code leaderonly}, asks {@code Admission} whether the call may
  *       begin. It skips the call on a standby, or if {@code ScheduledRun.isObsolete}.
@@ -15,6 +17,7 @@
  *       {@code @Transactional}.
  *   <li>Inside that advice, {@code LeaderOnlyAdvice.checkAgain} checks the term again.
  *       {@code ScheduledRun.invokeMethod} calls the method, and adds the {@code JobRecord} to its transaction.
+ *       {@code JoinedCommit.write}, in the package {@code transaction}, stores the record just before the commit.
  *   <li>{@code JobHistory.end} counts the outcome. If the job is recorded and no transaction has committed the record,
  *       it writes the record through {@code RecordEntry}.
  *   <li>The next leader reads the record in {@code JobHistory.beginTerm}. A {@code CatchUpJob} then runs a missed time.

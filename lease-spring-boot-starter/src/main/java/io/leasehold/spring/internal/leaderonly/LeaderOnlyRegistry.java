@@ -145,7 +145,7 @@ public final class LeaderOnlyRegistry {
         scheduled.add(name, bean, type);
     }
 
-    /** Checks the scheduled methods, and adds their last advice. To be called once all singletons exist. */
+    /** Checks the scheduled methods, and adds their outermost advice. To be called once all singletons exist. */
     public void prepareScheduled() {
         scheduled.prepare();
     }
