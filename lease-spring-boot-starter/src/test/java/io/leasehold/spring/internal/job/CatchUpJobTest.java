@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
@@ -182,6 +183,21 @@ class CatchUpJobTest {
         assertThat(next.job().overdue()).isGreaterThan(Duration.ofHours(6));
         next.runUntil("02 02:00");
         assertThat(cluster.runs()).containsExactly(at("02 02:00"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {RegularJobTest.Nightly.class, Nightly.class})
+    void addingOrLengtheningCatchUpRunsATimeThatWasAlreadyReportedAsMissed(Class<?> before, CapturedOutput log) {
+        cluster.set("late=1m");
+        cluster.lead("01 01:00", before).stop();
+        cluster.lead("01 02:03", before).runUntil("01 03:00").stop();
+        assertThat(log).contains("has no completed run for 2030-06-01T02:00:00Z");
+        assertThat(cluster.runs()).isEmpty();
+
+        cluster.set("late=6h");
+        cluster.lead("01 07:00", Nightly.class).runUntil("01 07:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
     @Test
