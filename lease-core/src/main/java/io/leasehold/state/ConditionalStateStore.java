@@ -40,7 +40,7 @@ public abstract class ConditionalStateStore implements StateStore {
     /**
      * Writes the state if it is unchanged. Sends one conditional write, without a retry or a read.
      *
-     * @param expected the state that has to be stored; null if there must be none. If it is of another term than
+     * @param expected the state to compare with; null if there must be none. If it is of another term than
      *     {@code next}, compare only epoch, holder and sequence, because another release may have formatted it. A store
      *     that writes only the changed entries needn't compare the others
      * @param next the state to write
@@ -189,7 +189,7 @@ public abstract class ConditionalStateStore implements StateStore {
          *
          * @param transaction the connection of the transaction
          * @param limit the transaction's idle timeout
-         * @param expected the state that has to be stored
+         * @param expected the state to compare with
          * @param next the new state
          * @return false if the condition failed and nothing was written
          */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public interface StateStore {
 
     /**
-     * Checks at startup that this process has the access to the state that it needs. Changes no record.
+     * Checks at startup that this process has the required access to the state. Changes no record.
      *
      * @throws io.leasehold.store.LeaseConfigurationException if the configuration or the permissions have to be changed
      * @throws StateStoreException if the check can't be completed, for example because the server is down

@@ -25,7 +25,7 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
     /**
      * Writes a record if the lease is unchanged. Sends one conditional write, without a retry or a read.
      *
-     * @param expected the lease that has to be stored, as {@link #read()} of this or another object of the same lease returned it; an
+     * @param expected the lease to compare with, as {@link #read()} of this or another object of the same lease returned it; an
      *     epoch of 0 means that the lease doesn't exist
      * @param next the record to write
      * @return the stored lease, as {@link #read()} would return it; null if the condition failed and nothing was written

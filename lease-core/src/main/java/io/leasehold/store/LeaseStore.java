@@ -39,7 +39,7 @@ public interface LeaseStore extends AutoCloseable {
     }
 
     /**
-     * Checks at startup that this process has the access to the lease that it needs. Changes no record.
+     * Checks at startup that this process has the required access to the lease. Changes no record.
      *
      * @throws LeaseConfigurationException if the configuration or the permissions have to be changed
      * @throws LeaseStoreException if the check can't be completed, for example because the server is down
