@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Lease {
     static {
-        Terms.accessWith(lease -> lease.term);
+        Terms.ACCESSOR.register(Lease.class, lease -> lease.term);
     }
 
     private final Term term;

@@ -48,7 +48,7 @@ public final class Partitions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     static {
-        PartitionWiring.accessWith(partitions -> partitions.wiring);
+        PartitionWiring.ACCESSOR.register(Partitions.class, partitions -> partitions.wiring);
     }
 
     /**

@@ -1,16 +1,14 @@
 package io.leasehold.internal.partition;
 
+import io.leasehold.internal.Accessor;
 import io.leasehold.internal.term.Term;
 import io.leasehold.partition.Partitions;
-import java.util.Objects;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The part of a {@link Partitions} that only the starter uses. A change applies from the next start on. Thread-safe. */
 public final class PartitionWiring {
-    private static volatile @Nullable Function<Partitions, PartitionWiring> accessor;
+    public static final Accessor<PartitionWiring> ACCESSOR = new Accessor<>();
 
     private final Supplier<Stream<Term>> terms;
     private volatile Supplier<String> note = () -> "";
@@ -20,13 +18,8 @@ public final class PartitionWiring {
         this.terms = terms;
     }
 
-    /** Called when the class {@link Partitions} is initialized, and so before it has an instance. */
-    public static void accessWith(Function<Partitions, PartitionWiring> given) {
-        accessor = given;
-    }
-
     public static PartitionWiring of(Partitions partitions) {
-        return Objects.requireNonNull(accessor).apply(partitions);
+        return ACCESSOR.get(partitions);
     }
 
     /** The current terms of this instance's member leases. */

@@ -1,22 +1,15 @@
 package io.leasehold.internal.term;
 
 import io.leasehold.Lease;
-import java.util.Objects;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import io.leasehold.internal.Accessor;
 
 /** Gives the starter the {@link Term} behind a {@link Lease}, without a method in the API. */
 public final class Terms {
-    private static volatile @Nullable Function<Lease, Term> accessor;
+    public static final Accessor<Term> ACCESSOR = new Accessor<>();
 
     private Terms() {}
 
-    /** Called when the class {@link Lease} is initialized, and so before any lease exists. */
-    public static void accessWith(Function<Lease, Term> given) {
-        accessor = given;
-    }
-
     public static Term of(Lease lease) {
-        return Objects.requireNonNull(accessor).apply(lease);
+        return ACCESSOR.get(lease);
     }
 }

@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.Accessor;
+import io.leasehold.internal.Accessor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 

@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.internal.Accessor;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.Accessor;
 import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.AsyncListeners;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;

@@ -1,11 +1,11 @@
-package io.leasehold.spring.internal;
+package io.leasehold.internal;
 
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the starter's other packages the internal object behind a public one, without a public getter. The public class
+ * Gives Leasehold's other packages the internal object behind a public one, without a public getter. The public class
  * registers its package-private getter in a static initializer, which runs before it has any instance. Thread-safe.
  *
  * @param <T> the internal type
