@@ -10,7 +10,9 @@ public enum Release {
     FORMAT_2("a731130"),
 
     /** The first with partition records, job records, streams, MongoDB and S3. It writes format 2. */
-    RECORDS("fef286d");
+    RECORDS("fef286d"),
+    /** The first that keeps renewing while its work finishes. It writes format 2. */
+    PLANNED_STOPS("faf50a3");
 
     private final String commit;
 
