@@ -212,7 +212,15 @@ public abstract class Dialect {
 
     /** Detects that the database has rolled a transaction back and silently begun another one. */
     public interface RollbackWatch {
-        boolean hasRolledBack() throws SQLException;
+        Rollback check() throws SQLException;
+    }
+
+    /** What a {@link RollbackWatch} has found. */
+    public enum Rollback {
+        NONE,
+        /** A statement has failed, and an implicit commit hides whether more than that statement was undone. */
+        POSSIBLE,
+        CERTAIN
     }
 
     /**

@@ -19,6 +19,16 @@ class MysqlDialect extends Dialect {
     private static final int UNKNOWN_THREAD = 1094;
     private static final int NO_SUCH_SAVEPOINT = 1305;
 
+    private static final String ROLLBACKS = "Handler_rollback";
+
+    /** Also selects the counters of the usual statements that commit. A pattern would be slower than this list. */
+    private static final String COUNTERS = """
+            show session status where variable_name in ('%s', 'Com_truncate', 'Com_create_table', 'Com_alter_table',
+            'Com_rename_table', 'Com_drop_table', 'Com_create_index', 'Com_drop_index', 'Com_create_view', 'Com_drop_view',
+            'Com_analyze', 'Com_optimize', 'Com_lock_tables', 'Com_begin', 'Com_commit')""".formatted(ROLLBACKS);
+
+    private record Counters(long rollbacks, long commits) {}
+
     private final long packetBytes;
 
     MysqlDialect() {
@@ -201,13 +211,19 @@ class MysqlDialect extends Dialect {
 
     /**
      * Detects a rollback by the loss of a savepoint. The implicit commit of a DDL statement also removes the savepoint,
-     * but loses no work, so the rollback counter must have changed too.
+     * but loses no work, so the rollback counter must have changed too. That counter includes single failed statements.
      */
     @Override
     public RollbackWatch watchForRollback(Connection transaction) throws SQLException {
-        long rollbacksBefore = rollbacks(transaction);
+        Counters before = counters(transaction);
         execute(transaction, "savepoint leasehold");
-        return () -> !releaseSavepoint(transaction) && rollbacks(transaction) != rollbacksBefore;
+        return () -> {
+            Counters after = releaseSavepoint(transaction) ? before : counters(transaction);
+            if (after.rollbacks == before.rollbacks) {
+                return Rollback.NONE;
+            }
+            return after.commits == before.commits ? Rollback.CERTAIN : Rollback.POSSIBLE;
+        };
     }
 
     private static boolean releaseSavepoint(Connection transaction) throws SQLException {
@@ -222,10 +238,19 @@ class MysqlDialect extends Dialect {
         }
     }
 
-    private static long rollbacks(Connection connection) throws SQLException {
+    private static Counters counters(Connection connection) throws SQLException {
+        long rollbacks = 0;
+        long commits = 0;
         try (Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery("show session status like 'Handler_rollback'")) {
-            return result.next() ? result.getLong(2) : 0;
+                ResultSet result = statement.executeQuery(COUNTERS)) {
+            while (result.next()) {
+                if (ROLLBACKS.equalsIgnoreCase(result.getString(1))) {
+                    rollbacks = result.getLong(2);
+                } else {
+                    commits += result.getLong(2);
+                }
+            }
         }
+        return new Counters(rollbacks, commits);
     }
 }

@@ -21,6 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class EarlyRollback implements TransactionSynchronization {
 
     private final Dialect.RollbackWatch watch;
+    private Dialect.Rollback found = Dialect.Rollback.NONE;
 
     private EarlyRollback(Dialect.RollbackWatch watch) {
         this.watch = watch;
@@ -60,13 +61,25 @@ public final class EarlyRollback implements TransactionSynchronization {
     @Override
     public void beforeCommit(boolean readOnly) {
         try {
-            if (watch.hasRolledBack()) {
+            found = watch.check();
+            if (found == Dialect.Rollback.CERTAIN) {
                 throw new IllegalStateException(
                         "The database has rolled this transaction back, as it does after a deadlock,"
                                 + " and the work has caught that exception. Nothing is committed. Let such an exception propagate");
             }
         } catch (SQLException e) {
             throw unknown(e);
+        }
+    }
+
+    /** A checkpoint needs proof that no rows are lost. To be called after the transaction's {@code beforeCommit} callbacks. */
+    public static void requireNone() {
+        if (TransactionSynchronizationManager.getSynchronizations().stream()
+                .anyMatch(each -> each instanceof EarlyRollback early && early.found != Dialect.Rollback.NONE)) {
+            throw new IllegalStateException(
+                    "The database may have rolled this transaction back, as it does after a deadlock,"
+                            + " so its checkpoint can't commit. The work has caught the exception of a statement, and an implicit"
+                            + " commit hides its effect. Use delete instead of truncate, and run other DDL outside the transaction");
         }
     }
 

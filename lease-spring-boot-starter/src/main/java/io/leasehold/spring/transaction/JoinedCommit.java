@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.internal.EarlyRollback;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;
@@ -61,6 +62,9 @@ final class JoinedCommit {
 
     /** 3. Locks and writes the state just before the transaction commits. An exception rolls the transaction back. */
     void write() {
+        if (changes.hasCheckpoint()) {
+            EarlyRollback.requireNone();
+        }
         boolean isEnclosed = transaction.enclosing() != null;
         if (isEnclosed && transaction.transaction() == null) {
             // This scope has probably joined the enclosing transaction, which is checked by itself.

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.internal.state.ReservedEntries;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
@@ -33,6 +34,12 @@ final class PendingChanges {
 
     boolean isEmpty() {
         return entries.isEmpty() && removals.isEmpty();
+    }
+
+    /** Whether there is more than the record of a job. */
+    boolean hasCheckpoint() {
+        return !removals.isEmpty()
+                || entries.keySet().stream().anyMatch(key -> !key.startsWith(ReservedEntries.PREFIX));
     }
 
     Map<String, String> appliedTo(Map<String, String> committed) {

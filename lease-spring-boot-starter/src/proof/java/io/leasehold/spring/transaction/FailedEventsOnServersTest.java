@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.JobCluster;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -98,6 +99,60 @@ class FailedEventsOnServersTest extends FailedEventsTest {
             assertThat(leader.orders()).containsExactly(1, 2);
             assertThat(position(leader)).isEqualTo("2");
         });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MARIADB", "MYSQL"})
+    void aCaughtDeadlockAfterAnImplicitCommitMovesNoPosition(Database server) throws Exception {
+        String url = server.create();
+        lead(url, leader -> {
+            reading().handle("1", () -> {});
+
+            assertThatThrownBy(() -> reading().handle("2", () -> {
+                        leader.jdbc().execute("truncate table orders");
+                        assertThatThrownBy(() -> loseDeadlock(leader, url))
+                                .isInstanceOf(PessimisticLockingFailureException.class);
+                    }))
+                    .hasMessageContaining("may have rolled");
+            assertThat(position(leader)).isEqualTo("1");
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MARIADB", "MYSQL"})
+    void aJobFailsAfterACertainRollbackAndAfterAPossibleOneOnlyWithACheckpoint(Database server) throws Exception {
+        String url = server.create();
+        try (JobCluster cluster = new JobCluster()) {
+            cluster.set("spring.datasource.url=" + url);
+            JobCluster.Instance instance = cluster.lead("01 01:00", JobRetriesOnServersTest.Nightly.class);
+            OrderApplication leader = new OrderApplication(instance.context());
+            leader.jdbc().execute("create table runs (time varchar(40))");
+            leader.jdbc().execute("create table orders (number int primary key)");
+            Runnable catchDeadlock = () -> assertThatThrownBy(() -> loseDeadlock(leader, url))
+                    .isInstanceOf(PessimisticLockingFailureException.class);
+
+            cluster.inEachRun(catchDeadlock::run);
+            instance.runUntil("01 03:00");
+            cluster.inEachRun(() -> {
+                leader.jdbc().execute("truncate table orders");
+                catchDeadlock.run();
+                leader.state().commit("last", "999");
+            });
+            instance.runUntil("02 03:00");
+            cluster.inEachRun(() -> {
+                leader.jdbc().execute("truncate table orders");
+                List.of(1, 2, 3).forEach(leader::insert);
+                assertThatThrownBy(() -> leader.insert(1)).hasMessageContaining("Duplicate");
+            });
+            instance.runUntil("03 03:00");
+
+            assertThat(leader.orders()).containsExactly(1, 2, 3);
+            assertThat(leader.storedState()).doesNotContainKey("last");
+            assertThat(instance.scheduler().failures())
+                    .satisfiesExactly(
+                            certain -> assertThat(certain).hasMessageContaining("has rolled"),
+                            possible -> assertThat(possible).hasMessageContaining("may have rolled"));
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
