@@ -59,8 +59,8 @@ public @interface LeaderOnly {
      * to throw. During a hand-over or a shutdown, any exception rolls its transaction back. An interval continues from
      * the last completed run of any instance.
      *
-     * <p>If the store or a lost connection to the database fails a run, the leader retries it within this time, with a
-     * back-off. It doesn't retry other failures.
+     * <p>If the state's store fails a run, or its transaction can't begin, the leader retries it within this time, with
+     * a back-off. It doesn't retry other failures.
      *
      * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can
      * be repeated. {@link ScheduledTime} tells the job its time.
@@ -68,4 +68,14 @@ public @interface LeaderOnly {
      * @return from {@code 1s} to {@code 366d}; empty if missed runs are skipped
      */
     String catchUp() default "";
+
+    /**
+     * Whether runs of a {@code @Scheduled} method may overlap on the leader. By default, it runs once at a time: a
+     * scheduled call that finds it running is skipped, or follows it with {@link #catchUp()}. Any other call waits, and
+     * throws {@link io.leasehold.NotHolderException} if the term ends first. Methods without {@code @Scheduled} always
+     * run concurrently.
+     *
+     * @return true if the method is safe to run concurrently, which it isn't if it continues from a checkpoint
+     */
+    boolean allowOverlap() default false;
 }

@@ -79,6 +79,10 @@ public final class Admission {
         return jobs;
     }
 
+    public LeaseRuntime runtime() {
+        return runtime;
+    }
+
     public String leaseName() {
         return leaseName;
     }

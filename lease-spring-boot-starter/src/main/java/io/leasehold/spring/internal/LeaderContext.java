@@ -4,7 +4,6 @@ import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.state.Transactions;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +29,6 @@ public final class LeaderContext {
 
     private static final LeaderContext EMPTY = new LeaderContext(null, null, null);
     private static final ThreadLocal<@Nullable LeaderContext> CURRENT = new ThreadLocal<>();
-    private static final AtomicInteger WORKING_THREADS = new AtomicInteger();
 
     private final @Nullable Work work;
     private final @Nullable Lease preparedTerm;
@@ -46,11 +44,6 @@ public final class LeaderContext {
         return Objects.requireNonNullElse(CURRENT.get(), EMPTY);
     }
 
-    /** Whether any thread of this process {@linkplain #isAtWork() is at work}. Only for warnings. */
-    public static boolean isAnyAtWork() {
-        return WORKING_THREADS.get() > 0;
-    }
-
     /** Whether this is a message, a {@code @LeaderOnly} call, or an event or action of a partition. Its calls are never skipped. */
     public boolean isAtWork() {
         return work != null || (partition != null && !partition.starting);
@@ -60,6 +53,17 @@ public final class LeaderContext {
     public boolean worksFor(String lease) {
         for (Work each = work; each != null; each = each.outer) {
             if (each.of.term().name().equals(lease)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether this is part of the other context's message or call. */
+    @SuppressWarnings("ReferenceEquality")
+    public boolean isNestedIn(LeaderContext other) {
+        for (Work each = work; each != null; each = each.outer) {
+            if (each == other.work) {
                 return true;
             }
         }
@@ -165,9 +169,6 @@ public final class LeaderContext {
 
     /** Leaves nothing behind on an idle thread, which may belong to a pool that outlives the application. */
     private void bind() {
-        if (isAtWork() != current().isAtWork()) {
-            WORKING_THREADS.addAndGet(isAtWork() ? 1 : -1);
-        }
         if (work == null && preparedTerm == null && partition == null) {
             CURRENT.remove();
         } else {

@@ -55,6 +55,10 @@ public final class LeaseJobs {
         return job;
     }
 
+    public List<String> names() {
+        return List.copyOf(jobs.keySet());
+    }
+
     public static String numbered(String name, int number) {
         return number == 1 ? name : name + "#" + number;
     }

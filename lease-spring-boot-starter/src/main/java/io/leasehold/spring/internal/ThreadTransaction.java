@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal;
 
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
@@ -24,5 +25,25 @@ public final class ThreadTransaction {
 
     public static boolean isWriting() {
         return isActive() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    }
+
+    /** Runs the action when the thread's transaction has ended, or at once unless it is a writing one. */
+    public static void afterWriting(Runnable action) {
+        if (isWriting()) {
+            new AfterCompletion(action).register();
+        } else {
+            action.run();
+        }
+    }
+
+    private record AfterCompletion(Runnable action) implements TransactionSynchronization {
+        void register() {
+            TransactionSynchronizationManager.registerSynchronization(this);
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            action.run();
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.spring.simulation;
 
 import static io.leasehold.spring.simulation.Choice.*;
+import static io.leasehold.spring.simulation.Choice.CALLS_BY_HAND;
 
 import io.leasehold.mutants.MutantSource.Edit;
 import java.util.List;
@@ -35,6 +36,18 @@ enum Mutant {
                     "job/ScheduledRun",
                     "succeeded |= returned && history.hasCommitted(term, joined);",
                     "succeeded = false;")),
+    A_JOB_OVERLAPS_ITSELF(
+            "Safety",
+            1,
+            Platform.H2,
+            List.of(CRON, CALLS_BY_HAND),
+            starter("leaderonly/LeaderOnlyMethod", "!annotation.allowOverlap()", "false")),
+    A_TIME_DURING_A_CALL_BY_HAND_IS_NOT_CAUGHT_UP(
+            "Progress",
+            1,
+            Platform.H2,
+            List.of(CRON_CATCH_UP, CALLS_BY_HAND),
+            starter("job/CatchUpJob", "call.run().onOverlap(otherRun -> postpone(call, otherRun));", "")),
     A_RECORD_IS_NOT_WRITTEN_AGAIN(
             "Safety",
             1,

@@ -14,10 +14,13 @@ import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.RuntimeBeanReference;
@@ -134,15 +137,35 @@ final class Application {
         public void setWorker(Worker worker) {
             this.worker = worker;
         }
+    }
+
+    abstract static class Job extends WorkBean {
+        private final AtomicInteger running = new AtomicInteger();
+
+        public abstract void run() throws Exception;
 
         void runJob() throws Exception {
-            worker.perform(work, (int)
-                    Duration.between(Instance.START, ScheduledTime.current().orElseThrow())
-                            .toSeconds());
+            Instance instance = worker.instance();
+            if (running.incrementAndGet() > 1) {
+                instance.world.history.violation("Safety: " + work + " overlaps itself on " + instance);
+            }
+            try {
+                Optional<Instant> time = ScheduledTime.current();
+                if (time.isPresent()) {
+                    worker.perform(work, (int)
+                            Duration.between(Instance.START, time.get()).toSeconds());
+                } else if (work.catchesUp()) {
+                    // Any other job would rightly skip a time during this call.
+                    instance.sleep(work, 2);
+                }
+            } finally {
+                running.decrementAndGet();
+            }
         }
     }
 
-    static class Cron extends WorkBean {
+    static class Cron extends Job {
+        @Override
         @LeaderOnly(Work.MAIN)
         @Scheduled(cron = EACH_MINUTE)
         @Advised
@@ -151,7 +174,8 @@ final class Application {
         }
     }
 
-    static class CaughtUpCron extends WorkBean {
+    static class CaughtUpCron extends Job {
+        @Override
         @LeaderOnly(value = Work.MAIN, catchUp = "1h")
         @Scheduled(cron = EACH_MINUTE)
         @Advised
@@ -161,7 +185,8 @@ final class Application {
         }
     }
 
-    static class Interval extends WorkBean {
+    static class Interval extends Job {
+        @Override
         @LeaderOnly(Work.MAIN)
         @Scheduled(fixedDelayString = Work.JOB_PERIOD + "s")
         @Advised
@@ -170,7 +195,8 @@ final class Application {
         }
     }
 
-    static class CaughtUpInterval extends WorkBean {
+    static class CaughtUpInterval extends Job {
+        @Override
         @LeaderOnly(value = Work.MAIN, catchUp = "1h")
         @Scheduled(fixedRateString = Work.JOB_PERIOD + "s", initialDelayString = Work.INITIAL_DELAY + "s")
         @Advised
@@ -179,7 +205,8 @@ final class Application {
         }
     }
 
-    static class OtherJob extends WorkBean {
+    static class OtherJob extends Job {
+        @Override
         @LeaderOnly(value = Work.OTHER, catchUp = "1h")
         @Scheduled(cron = EACH_MINUTE)
         @Advised

@@ -25,6 +25,8 @@ enum Choice {
     NESTED(Kind.AROUND),
     NESTED_ON_ANOTHER_THREAD(Kind.AROUND),
     REPEATABLE_READ(Kind.AROUND),
+    /** A controller calls the jobs just before and during their scheduled runs. */
+    CALLS_BY_HAND(Kind.AROUND),
 
     /** It has a job of its own, and the stream follows it. */
     SECOND_LEASE(Kind.AROUND),

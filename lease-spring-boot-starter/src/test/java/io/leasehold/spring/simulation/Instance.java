@@ -213,7 +213,28 @@ final class Instance {
         while (!gone && jobThreads.isRunning() && scheduler.dispatchNext(jobThreads)) {
             settle.run();
         }
+        if (world.scenario.has(Choice.CALLS_BY_HAND) && isDone() && !gone && context.isActive()) {
+            callJobs(settle);
+        }
         readMeters();
+    }
+
+    private void callJobs(Runnable settle) {
+        if (List.of(1, Work.INITIAL_DELAY - 1, Work.JOB_PERIOD - 1).contains(now % Work.JOB_PERIOD)) {
+            for (Application.Job job :
+                    context.getBeansOfType(Application.Job.class).values()) {
+                workers.execute(() -> call(job));
+                settle.run();
+            }
+        }
+    }
+
+    private void call(Application.Job job) {
+        try {
+            job.run();
+        } catch (Exception e) {
+            world.history.note(name + " fails a call by hand: " + e);
+        }
     }
 
     /** A real clock has always passed the time of the job that it runs. */

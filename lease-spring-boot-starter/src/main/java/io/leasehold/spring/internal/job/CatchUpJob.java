@@ -5,6 +5,8 @@ import io.leasehold.spring.LeaderOnly;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,7 @@ final class CatchUpJob implements ScheduledJob {
 
     private final JobHistory history;
     private final JobTask task;
+    private final FirstTime firstTime;
     private final Schedule schedule;
     private final Duration limit;
     private final TaskScheduler scheduler;
@@ -37,10 +40,22 @@ final class CatchUpJob implements ScheduledJob {
     /** The last call, from its return until the next one begins. With {@code @Async}, its run may still go on. */
     private @Nullable Call returned;
 
+    /** The earliest call that has found the method running. Nothing is planned until that run has ended. */
+    private @Nullable Call postponed;
+
+    private @Nullable ScheduledRun admitted;
+
     CatchUpJob(
-            JobHistory history, JobTask task, Schedule schedule, Duration limit, TaskScheduler scheduler, Clock clock) {
+            JobHistory history,
+            JobTask task,
+            FirstTime firstTime,
+            Schedule schedule,
+            Duration limit,
+            TaskScheduler scheduler,
+            Clock clock) {
         this.history = history;
         this.task = task;
+        this.firstTime = firstTime;
         this.schedule = schedule;
         this.limit = limit;
         this.scheduler = scheduler;
@@ -59,7 +74,9 @@ final class CatchUpJob implements ScheduledJob {
         if (current == null || isCancelled()) {
             return;
         }
-        JobRecord record = history.beginTerm(current, schedule.first(clock.instant()), null);
+        Instant next = schedule.first(clock.instant());
+        Instant first = Objects.requireNonNullElse(firstTime.missedBefore(next, current), next);
+        JobRecord record = history.beginTerm(current, first, null);
         if (record != null) {
             scheduleFrom(current, record.next());
         }
@@ -73,6 +90,8 @@ final class CatchUpJob implements ScheduledJob {
         term = current;
         planned = null;
         returned = null;
+        postponed = null;
+        admitted = null;
         future.cancelNext();
     }
 
@@ -90,13 +109,49 @@ final class CatchUpJob implements ScheduledJob {
             history.missed(current, due, "A later time runs instead");
         }
         Instant time = isTooLate ? schedule.after(latest, latest) : latest;
-        ScheduledRun run = new ScheduledRun(history, time, current::equals, this::isCancelled);
+        ScheduledRun run =
+                new ScheduledRun(history, time, (own, in) -> current.equals(in) && admit(own), this::isCancelled);
         run.onStoreFailure(() -> retryIfReturned(run));
         plan(new Call(current, run, FIRST_BACK_OFF), time);
     }
 
+    /** With {@code @Async}, a time can be planned again while its first call is still in the executor's queue. */
+    private synchronized boolean admit(ScheduledRun run) {
+        if (admitted == null || !admitted.time().equals(run.time())) {
+            admitted = run;
+        }
+        return run.equals(admitted);
+    }
+
+    /** Doesn't wait, because the scheduler may have only one thread for all jobs. */
+    private synchronized void postpone(Call call, CompletableFuture<Void> otherRun) {
+        if (call.term().equals(term) && postponed == null) {
+            postponed = call;
+            planned = null;
+            returned = null;
+            future.cancelNext();
+            CompletableFuture<Void> unused = otherRun.thenRun(() -> resume(call));
+        }
+    }
+
+    private synchronized void resume(Call call) {
+        if (!call.equals(postponed)) {
+            return;
+        }
+        postponed = null;
+        Instant now = clock.instant();
+        Instant time = call.run().time();
+        if (isTooLate(time, now) || schedule.latest(time, now).isAfter(time)) {
+            scheduleFrom(call.term(), time);
+        } else {
+            // A new object, because the first call may not have returned yet.
+            plan(new Call(call.term(), call.run(), call.backOff()), now);
+        }
+    }
+
     private synchronized void plan(Call call, Instant time) {
         planned = call;
+        call.run().onOverlap(otherRun -> postpone(call, otherRun));
         try {
             future.setNext(time, scheduler.schedule(task.forScheduler(() -> run(call)), time));
         } catch (RuntimeException e) {
@@ -126,8 +181,9 @@ final class CatchUpJob implements ScheduledJob {
         return begins;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private synchronized void scheduleAfter(Call call) {
-        if (call.term().equals(term)) {
+        if (call == planned) {
             returned = call;
             if (!retry(call)) {
                 scheduleFrom(call.term(), schedule.after(call.run().time(), clock.instant()));
@@ -154,7 +210,7 @@ final class CatchUpJob implements ScheduledJob {
             return false;
         }
         LOG.warn(
-                "{}: the store has failed the job {}; retrying its run for {} at {}",
+                "{}: the transaction's database or the store has failed the job {}; retrying its run for {} at {}",
                 failed.term(),
                 history.name(),
                 time,

@@ -14,8 +14,11 @@ import org.springframework.scheduling.support.SimpleTriggerContext;
 
 /** A cron job without {@code catchUp}. The scheduler calls it on every instance, as it would without the starter. Thread-safe. */
 final class CronJob implements ScheduledJob {
+    private static final String REMEDY = "To run it late, set catchUp in its @LeaderOnly";
+
     private final JobHistory history;
     private final JobTask task;
+    private final FirstTime firstTime;
     private final Clock clock;
 
     /** The times of the calls that haven't returned. */
@@ -23,9 +26,10 @@ final class CronJob implements ScheduledJob {
 
     private final JobFuture future;
 
-    CronJob(JobHistory history, JobTask task, Clock clock) {
+    CronJob(JobHistory history, JobTask task, FirstTime firstTime, Clock clock) {
         this.history = history;
         this.task = task;
+        this.firstTime = firstTime;
         this.clock = clock;
         this.future = new JobFuture(clock);
     }
@@ -66,7 +70,7 @@ final class CronJob implements ScheduledJob {
         }
         called.add(time);
         try {
-            task.run(new ScheduledRun(history, time, term -> true, this::isCancelled));
+            task.run(new ScheduledRun(history, time, (run, term) -> true, this::isCancelled));
         } finally {
             called.remove(time);
         }
@@ -79,9 +83,14 @@ final class CronJob implements ScheduledJob {
         }
         Instant first =
                 Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(future.next(), Schedule.NEVER));
+        Instant missed = firstTime.missedBefore(first, term);
+        // Before the first epoch, the application was only starting.
+        if (missed != null && term.epoch() > 1) {
+            history.missed(term, missed, REMEDY);
+        }
         JobRecord record = history.beginTerm(term, first, null);
         if (record != null && record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
-            history.missed(term, record.next(), "To run it late, set catchUp in its @LeaderOnly");
+            history.missed(term, record.next(), REMEDY);
         }
     }
 

@@ -66,7 +66,8 @@ final class IntervalJob implements ScheduledJob {
     private void call(long byTimer) {
         if (!isCancelled()) {
             noteCall();
-            task.run(new ScheduledRun(history, clock.instant(), term -> admit(byTimer, term), this::isCancelled));
+            task.run(
+                    new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term), this::isCancelled));
         }
     }
 

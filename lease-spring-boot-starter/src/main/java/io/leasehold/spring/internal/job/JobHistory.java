@@ -8,6 +8,7 @@ import io.leasehold.spring.internal.LeaseJobs;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,11 +35,14 @@ final class JobHistory implements LeaseJobs.History {
     private @Nullable JobRecord record;
     private @Nullable JobRecord inherited;
 
-    /** Whether the state lacks the record, because its write has failed. */
+    /** Whether the state lacks the record, because its write has failed or is left to {@link #storeAgain}. */
     private volatile boolean unwritten;
 
     private @Nullable Instant reported;
     private boolean warned;
+
+    /** The latest time that has found the method running, until that run ends. */
+    private @Nullable Instant skipped;
 
     JobHistory(RecordEntry entry, Schedule schedule, Mode mode, Clock clock) {
         this.name = entry.name();
@@ -213,7 +217,7 @@ final class JobHistory implements LeaseJobs.History {
                 : before.withCompletion(time, following(time, now), threw, now);
     }
 
-    /** Asynchronous runs can overlap, and end in any order. */
+    /** Asynchronous runs can end in any order. */
     private boolean isOvertaken(Instant time) {
         return isStored() && Objects.requireNonNull(record).hasCompleted(time.plusNanos(1));
     }
@@ -251,7 +255,7 @@ final class JobHistory implements LeaseJobs.History {
             if (unwritten && current.isHeld() && isIdleIn(current)) {
                 try {
                     store(current);
-                    LOG.info("{}: the record of the job {} is written now", current, name);
+                    LOG.debug("{}: the record of the job {} is written now", current, name);
                 } catch (RuntimeException e) {
                     LOG.debug("{}: the record of the job {} still can't be written", current, name, e);
                 }
@@ -265,6 +269,28 @@ final class JobHistory implements LeaseJobs.History {
 
     private synchronized JobRecord latest() {
         return Objects.requireNonNull(record);
+    }
+
+    /** Leaves out a time that has found the method running. The job is overdue until that run ends, because it may hang. */
+    synchronized void skip(Instant time, CompletableFuture<Void> otherRun) {
+        boolean isFirst = skipped == null;
+        skipped = time;
+        if (isFirst) {
+            if (isStored() && !counts.isRunning()) {
+                LOG.info("The job {} is still running, so its run for {} is skipped", name, time);
+            }
+            CompletableFuture<Void> unused = otherRun.thenRun(this::passSkipped);
+        }
+    }
+
+    private synchronized void passSkipped() {
+        Instant now = clock.instant();
+        Instant next = following(Objects.requireNonNull(skipped), now);
+        skipped = null;
+        if (record != null && !record.failed() && next.isAfter(record.next())) {
+            record = record.withSchedule(record.schedule(), next, now);
+            unwritten = isStored();
+        }
     }
 
     /** Reports a time without a completed run. Terms that follow each other before the job's next run report it once. */

@@ -20,7 +20,7 @@ final class JobScheduler implements TaskScheduler {
     /** A more frequent job would write too often, and an early run of it matters little. */
     private static final Duration SHORTEST_RECORDED_INTERVAL = Duration.ofSeconds(30);
 
-    private record Parts(Admission lease, JobHistory history, JobTask task, Clock clock) {}
+    private record Parts(Admission lease, JobHistory history, JobTask task, FirstTime first, Clock clock) {}
 
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
@@ -46,7 +46,7 @@ final class JobScheduler implements TaskScheduler {
             return delegate.schedule(task, trigger);
         }
         return add(method, task, clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()), parts -> {
-            CronJob job = new CronJob(parts.history(), parts.task(), parts.clock());
+            CronJob job = new CronJob(parts.history(), parts.task(), parts.first(), parts.clock());
             job.schedule(delegate, trigger);
             return job;
         });
@@ -111,9 +111,10 @@ final class JobScheduler implements TaskScheduler {
         return lease.jobs()
                 .add(method.name(), 1, name -> {
                     JobHistory history = new JobHistory(schedules.entry(name), schedule, mode, clock);
+                    FirstTime first = new FirstTime(history, schedule, lease.jobs(), clock.instant());
                     return catchUp == null
-                            ? withoutCatchUp.apply(new Parts(lease, history, task, clock))
-                            : new CatchUpJob(history, task, schedule, catchUp, delegate, clock);
+                            ? withoutCatchUp.apply(new Parts(lease, history, task, first, clock))
+                            : new CatchUpJob(history, task, first, schedule, catchUp, delegate, clock);
                 })
                 .future();
     }

@@ -6,9 +6,11 @@ import io.leasehold.spring.internal.CutOff;
 import io.leasehold.spring.internal.EarlyRollback;
 import io.leasehold.spring.internal.ThreadTransaction;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,7 +28,7 @@ public final class ScheduledRun {
 
     private final JobHistory history;
     private final Instant time;
-    private final Predicate<Lease> mayRunIn;
+    private final BiPredicate<ScheduledRun, Lease> mayRunIn;
     private final BooleanSupplier cancelled;
     private volatile @Nullable Lease begunIn;
 
@@ -40,6 +42,7 @@ public final class ScheduledRun {
 
     private final AtomicBoolean attempting = new AtomicBoolean();
     private volatile @Nullable Runnable onStoreFailure;
+    private volatile Consumer<CompletableFuture<Void>> onOverlap;
 
     /** Of the latest attempt. Null unless the job retries. */
     private volatile @Nullable StoreFailures storeFailures;
@@ -50,11 +53,13 @@ public final class ScheduledRun {
      * @param mayRunIn asked before each attempt
      * @param cancelled whether the job was cancelled, as it is when its application context closes
      */
-    ScheduledRun(JobHistory history, Instant time, Predicate<Lease> mayRunIn, BooleanSupplier cancelled) {
+    ScheduledRun(
+            JobHistory history, Instant time, BiPredicate<ScheduledRun, Lease> mayRunIn, BooleanSupplier cancelled) {
         this.history = history;
         this.time = time;
         this.mayRunIn = mayRunIn;
         this.cancelled = cancelled;
+        this.onOverlap = otherRun -> history.skip(time, otherRun);
     }
 
     /** Null if the application itself has called the method. */
@@ -82,13 +87,32 @@ public final class ScheduledRun {
         return retryable.getAndSet(false);
     }
 
+    /** Replaces the default of {@link #yieldTo}, which skips the time. */
+    void onOverlap(Consumer<CompletableFuture<Void>> listener) {
+        onOverlap = listener;
+    }
+
+    /** Whether to wait if the method is already running. Skipping a retry would drop it, unless the job catches up. */
+    public boolean waitsForOtherRun() {
+        return begunIn != null && onStoreFailure == null;
+    }
+
+    /** Called instead of an attempt if the method is already running. */
+    public void yieldTo(CompletableFuture<Void> otherRun) {
+        if (!attempting.get()) {
+            onOverlap.accept(otherRun);
+        }
+    }
+
     void attachTo(ProxyMethodInvocation invocation) {
         invocation.setUserAttribute(ATTRIBUTE, this);
     }
 
     /** Whether the call has to be skipped. The retry of a failed attempt isn't, even if that attempt has committed. */
     public boolean isObsolete(Lease term) {
-        return !mayRunIn.test(term) || hasSucceeded(term) || (!term.equals(begunIn) && history.isDone(term, time));
+        return !mayRunIn.test(this, term)
+                || hasSucceeded(term)
+                || (!term.equals(begunIn) && history.isDone(term, time));
     }
 
     /** Whether an earlier attempt has succeeded. It may still have thrown an exception during or after its commit. */
@@ -104,14 +128,18 @@ public final class ScheduledRun {
         return succeeded;
     }
 
-    /** Runs one admitted attempt, outside the job's transaction. The job's retry can coincide with one of {@code @Retryable}. */
-    public @Nullable Object attempt(Lease term, MethodInvocation invocation) throws Throwable {
+    /**
+     * Runs one admitted attempt, outside the job's transaction. The job's retry can coincide with one of {@code @Retryable}.
+     *
+     * @param seesMethod whether the invocation leads to {@link #invokeMethod}
+     */
+    public @Nullable Object attempt(Lease term, MethodInvocation invocation, boolean seesMethod) throws Throwable {
         if (!attempting.compareAndSet(false, true)) {
             return null;
         }
         Runnable listener = onStoreFailure;
         try {
-            storeFailures = listener == null ? null : new StoreFailures(term);
+            storeFailures = listener == null ? null : new StoreFailures(term, seesMethod);
             return succeeded ? null : proceed(term, invocation);
         } finally {
             attempting.set(false);
@@ -129,20 +157,22 @@ public final class ScheduledRun {
         history.begin(time);
         TIME.set(time);
         boolean threw = true;
-        boolean failedByStore = false;
+        Throwable thrown = null;
         try {
             Object result = invocation.proceed();
             threw = !returned && wasInterrupted(term);
             return result;
         } catch (Throwable failure) {
-            StoreFailures failures = storeFailures;
-            failedByStore = failures != null && failures.include(failure);
+            thrown = failure;
             throw failure;
         } finally {
             TIME.remove();
             // An exception of the commit doesn't count here, because the record shows whether it has committed.
             boolean methodFailed = joined == null ? threw : !returned;
             succeeded = history.end(term, time, methodFailed, joined) && history.isStored();
+            StoreFailures failures = storeFailures;
+            boolean failedByStore =
+                    thrown != null && failures != null && failures.include(thrown, history.isUnwritten());
             // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
             retryable.set(failedByStore && !isCutOff(term) && !history.hasCompleted(time));
         }
@@ -172,6 +202,10 @@ public final class ScheduledRun {
 
     /** Runs the method itself, inside all other advice, and adds the record to its transaction. */
     public @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
+        StoreFailures failures = storeFailures;
+        if (failures != null) {
+            failures.methodBegins();
+        }
         if (!ThreadTransaction.isWriting()) {
             return invocation.proceed();
         }

@@ -1,7 +1,8 @@
 package io.leasehold.spring.internal.job;
 
+import com.mongodb.MongoException;
 import io.leasehold.Lease;
-import io.leasehold.spring.internal.Causes;
+import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
@@ -10,26 +11,38 @@ import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
- * Tells whether the store has failed one attempt, or the job's own code. Whether the attempt has committed is a question for the
- * record. Used by one thread.
+ * Collects the evidence that the store has failed one attempt. The type of an exception is no evidence, because the job
+ * may use other databases. Whether the attempt has committed is a question for the record. Used by one thread.
  */
 final class StoreFailures {
     private static final int MAX_CAUSES = 100;
+    private static final boolean HAS_MONGO =
+            ClassUtils.isPresent("com.mongodb.MongoException", StoreFailures.class.getClassLoader());
 
     private final Lease term;
+    private boolean beforeMethod;
     private boolean inTransaction;
     private boolean fenced;
+    private boolean committing;
     private boolean outcomeLost;
 
-    StoreFailures(Lease term) {
+    /** @param seesMethod whether {@link #methodBegins()} will be called before the method runs */
+    StoreFailures(Lease term, boolean seesMethod) {
         this.term = term;
+        this.beforeMethod = seesMethod;
+    }
+
+    void methodBegins() {
+        beforeMethod = false;
     }
 
     /** To be called in the job's transaction, after the method. A routing data source has chosen its database by then. */
@@ -38,42 +51,89 @@ final class StoreFailures {
         try {
             term.state().fence();
             fenced = true;
-            Spring.onLostOutcome(() -> outcomeLost = true);
+            new Completion().register();
         } catch (IllegalStateException | StateStoreException notKnownToBeFenced) {
             fenced = false;
         }
     }
 
-    boolean include(Throwable failure) {
-        if (inTransaction) {
+    /** @param unrecorded whether the store has also failed to record the attempt */
+    boolean include(Throwable failure, boolean unrecorded) {
+        if (inTransaction && !fenced) {
             // The record of a transaction on another database doesn't show whether that has committed.
-            return fenced && (outcomeLost || Causes.include(failure, StateStoreException.class) || isOutage(failure));
+            return false;
         }
-        boolean isInDatabase = term.state() instanceof Transactions.TermState state && state.database() != null;
-        // Without a cause, the commit was refused, for example for its size. A retry would only repeat the work before
-        // it.
-        return causes(failure).anyMatch(cause -> cause instanceof StateStoreException && cause.getCause() != null)
-                || (isInDatabase && isOutage(failure));
+        if (has(failure, StoreFailures::isFailedCheckpoint) || (fenced && hasLostTransaction(failure))) {
+            return true;
+        }
+        // Before the method has begun, a retry repeats nothing.
+        return (unrecorded || beforeMethod) && (fenced || isStateInSql()) && has(failure, StoreFailures::isOutage);
     }
 
-    private static boolean isOutage(Throwable failure) {
-        return causes(failure)
-                .anyMatch(cause -> (cause instanceof SQLException sql && isConnectionLost(sql))
-                        || (ThreadTransaction.IS_AVAILABLE && Spring.isOutage(cause)));
+    private boolean hasLostTransaction(Throwable failure) {
+        return (outcomeLost && !has(failure, StoreFailures::isRejectedData))
+                || (committing && has(failure, StoreFailures::isConnectionLost))
+                || (HAS_MONGO
+                        && !isStateInSql()
+                        && has(failure, StoreFailures::isOutage)
+                        && has(failure, Mongo::hasEndedTransaction));
+    }
+
+    private boolean isStateInSql() {
+        return term.state() instanceof Transactions.TermState state && state.database() != null;
+    }
+
+    /** Excludes a commit that was refused, as for its size, and a transaction that the job's own statement has aborted. */
+    private static boolean isFailedCheckpoint(Throwable cause) {
+        return cause instanceof TransactionFailure failure
+                ? failure.isConflict()
+                : cause instanceof StateStoreException && cause.getCause() != null;
+    }
+
+    private static boolean isOutage(Throwable cause) {
+        return isConnectionLost(cause) || (ThreadTransaction.IS_AVAILABLE && Spring.isOutage(cause));
     }
 
     /** 08 is the standard class for connections, and 57P is a shutdown of PostgreSQL. */
-    private static boolean isConnectionLost(SQLException failure) {
-        String state = String.valueOf(failure.getSQLState());
-        return state.startsWith("08")
-                || state.startsWith("57P")
-                || failure instanceof SQLRecoverableException
-                || failure instanceof SQLTransientConnectionException
-                || failure instanceof SQLNonTransientConnectionException;
+    private static boolean isConnectionLost(Throwable cause) {
+        return hasState(cause, "08", "57P")
+                || cause instanceof SQLRecoverableException
+                || cause instanceof SQLTransientConnectionException
+                || cause instanceof SQLNonTransientConnectionException;
     }
 
-    private static Stream<Throwable> causes(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    /** A deferred constraint or trigger fails the commit, which Spring may report as an unknown outcome. */
+    private static boolean isRejectedData(Throwable cause) {
+        return hasState(cause, "22", "23", "P0");
+    }
+
+    private static boolean hasState(Throwable cause, String... prefixes) {
+        return cause instanceof SQLException sql
+                && Stream.of(prefixes).anyMatch(String.valueOf(sql.getSQLState())::startsWith);
+    }
+
+    private static boolean has(Throwable failure, Predicate<Throwable> cause) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .anyMatch(cause);
+    }
+
+    /** Follows the job's own callbacks, so a later failure comes from the transaction's connection. Needs spring-tx. */
+    private final class Completion implements TransactionSynchronization {
+        void register() {
+            TransactionSynchronizationManager.registerSynchronization(this);
+        }
+
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            committing = true;
+        }
+
+        /** On a broken connection the rollback fails too, and its exception replaces the one that shows the cause. */
+        @Override
+        public void afterCompletion(int status) {
+            outcomeLost = status == STATUS_UNKNOWN;
+        }
     }
 
     /** Needs spring-tx, which is optional. */
@@ -82,17 +142,13 @@ final class StoreFailures {
             return cause instanceof CannotCreateTransactionException
                     || cause instanceof DataAccessResourceFailureException;
         }
+    }
 
-        /** On a broken connection the rollback fails too, and its exception replaces the one that shows the cause. */
-        static void onLostOutcome(Runnable action) {
-            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public void afterCompletion(int status) {
-                    if (status == STATUS_UNKNOWN) {
-                        action.run();
-                    }
-                }
-            });
+    /** Needs MongoDB's driver. It hides a failed rollback, but labels the failures within a transaction. */
+    private static final class Mongo {
+        static boolean hasEndedTransaction(Throwable cause) {
+            return cause instanceof MongoException mongo
+                    && mongo.hasErrorLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL);
         }
     }
 }

@@ -12,7 +12,8 @@
  *   <li>The scheduler calls the job. Each time has a {@code ScheduledRun}. {@code CronJob.run} is the simplest case.
  *   <li>{@code JobTask.run} calls the bean's proxy, and attaches the run to that invocation.
  *   <li>{@code LeaderOnlyAdvice.invoke}, in the package {@code leaderonly}, asks {@code Admission} whether the call may
- *       begin. It skips the call on a standby, or if {@code ScheduledRun.isObsolete}.
+ *       begin. It skips the call on a standby, if another call has its permit from {@code JobPermits}, or if
+ *       {@code ScheduledRun.isObsolete}.
  *   <li>{@code ScheduledRun.attempt} notes the start in {@code JobHistory}, and calls the remaining advice, such as
  *       {@code @Transactional}.
  *   <li>Inside that advice, {@code LeaderOnlyAdvice.checkAgain} checks the term again.

@@ -11,13 +11,18 @@ import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.spring.internal.job.ScheduledRun;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
@@ -34,11 +39,14 @@ public final class LeaderOnlyAdvice {
     /** An attribute of an invocation, which passes through {@code @Async}. */
     private record Queued(Caller caller, Runnable dequeue) {}
 
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
     private static final String QUEUED = Queued.class.getName();
 
     private final LeaderOnlyRegistry registry;
     private final LeaseResolver leases;
-    private final SkippedCallWarnings warnings = new SkippedCallWarnings();
+    private final JobPermits permits = new JobPermits();
+    private final Map<LeaderOnlyMethod, Boolean> exclusive = new ConcurrentHashMap<>();
+    private final Set<LeaderOnlyMethod> warned = ConcurrentHashMap.newKeySet();
     private final Advisor lastCheck = new DefaultPointcutAdvisor(
             new Methods(method -> method.isAdvised() || (method.annotation() != null && method.isListener())),
             (MethodInterceptor) this::checkAgain);
@@ -109,19 +117,51 @@ public final class LeaderOnlyAdvice {
     private @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LeaderOnlyMethod annotated = methodOf(invocation);
         Admission admission = leases.resolve(annotated);
-        ScheduledRun run = ScheduledRun.of(invocation);
         if (!begin(invocation, annotated, admission)) {
             return skip(invocation);
         }
-        if (run == null) {
-            return proceed(invocation, admission);
-        }
         try {
             Lease term = Objects.requireNonNull(LeaderContext.current().admittedTerm());
-            return run.isObsolete(term) ? skip(invocation) : run.attempt(term, invocation);
+            if (ThreadTransaction.isWriting()) {
+                CutOff.noteCallersTransaction(invocation);
+            }
+            return exclusive.computeIfAbsent(annotated, LeaderOnlyMethod::isExclusive)
+                    ? runAlone(term, invocation, annotated, admission)
+                    : run(term, invocation);
         } finally {
             admission.endCall();
         }
+    }
+
+    private @Nullable Object runAlone(
+            Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, Admission admission) throws Throwable {
+        ScheduledRun run = ScheduledRun.of(invocation);
+        JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated);
+        try {
+            if (run == null || run.waitsForOtherRun()) {
+                if (!permit.acquire(admission.runtime())) {
+                    throw notHeld(annotated);
+                }
+            } else if (!permit.tryAcquire(run::yieldTo)) {
+                admission.countSkippedCall();
+                return skip(invocation);
+            }
+            return run(term, invocation);
+        } finally {
+            // If the caller has a transaction, the run's rows and its checkpoint haven't committed yet.
+            ThreadTransaction.afterWriting(permit::release);
+        }
+    }
+
+    private @Nullable Object run(Lease term, MethodInvocation invocation) throws Throwable {
+        ScheduledRun run = ScheduledRun.of(invocation);
+        if (run == null) {
+            return invocation.proceed();
+        }
+        boolean checksAgain = invocation instanceof ProxyMethodInvocation call
+                && call.getProxy() instanceof Advised proxy
+                && proxy.indexOf(lastCheck) >= 0;
+        return run.isObsolete(term) ? skip(invocation) : run.attempt(term, invocation, checksAgain);
     }
 
     /** Returns false if the call is skipped. A call of other work throws instead, or that work would be acknowledged without it. */
@@ -143,7 +183,15 @@ public final class LeaderOnlyAdvice {
         }
         admission.countSkippedCall();
         annotated.requireSkippable();
-        warnings.skipped(annotated, admission, caller);
+        if (caller != Caller.SCHEDULER && warned.add(annotated)) {
+            LOG.warn(
+                    "The @LeaderOnly method {} was skipped, because this instance isn't the active leader of '{}'. The"
+                            + " call is lost unless the leader makes it too. Call it from a @LeaderOnly job or listener, a"
+                            + " task wrapped with ListenerContainer.partOfWork, or a listener of LeadershipAcquired. This"
+                            + " is logged once for each method",
+                    annotated,
+                    admission.leaseName());
+        }
         return false;
     }
 
@@ -181,7 +229,11 @@ public final class LeaderOnlyAdvice {
         if (run != null) {
             run.warnOfOtherThread();
         }
-        return proceed(invocation, admission);
+        try {
+            return invocation.proceed();
+        } finally {
+            admission.endCall();
+        }
     }
 
     /** The next leader repeats work that fails while its term is ending, so no part of it may commit. */
@@ -190,17 +242,9 @@ public final class LeaderOnlyAdvice {
             return invocation.proceed();
         } catch (Throwable failure) {
             if (term.isSurrendering() && ThreadTransaction.isWriting()) {
-                CutOff.rollBack(term);
+                CutOff.rollBackUnlessJoined(term, invocation);
             }
             throw failure;
-        }
-    }
-
-    private static @Nullable Object proceed(MethodInvocation begun, Admission admission) throws Throwable {
-        try {
-            return begun.proceed();
-        } finally {
-            admission.endCall();
         }
     }
 

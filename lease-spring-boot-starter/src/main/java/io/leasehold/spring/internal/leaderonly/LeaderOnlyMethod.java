@@ -85,6 +85,12 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
         return annotations().isPresent(Scheduled.class);
     }
 
+    /** Whether it runs once at a time. */
+    boolean isExclusive() {
+        LeaderOnly annotation = annotation();
+        return isScheduled() && annotation != null && !annotation.allowOverlap();
+    }
+
     /** The number of its cron expressions and intervals. */
     int schedules() {
         return (int) annotations().stream(Scheduled.class)

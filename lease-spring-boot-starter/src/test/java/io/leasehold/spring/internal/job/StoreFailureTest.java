@@ -38,6 +38,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.AsyncConfigurer;
@@ -106,9 +107,11 @@ class StoreFailureTest {
         return new JdbcTemplate(instance.context().getBean(DataSource.class));
     }
 
-    /** Fails a statement of the job, on a connection of its own. */
+    /** Fails a statement of the job, on the connection of its transaction if it has one. */
     private void loseConnection(Instance leader) throws SQLException {
-        try (Connection connection = leader.context().getBean(DataSource.class).getConnection()) {
+        DataSource database =
+                new TransactionAwareDataSourceProxy(leader.context().getBean(DataSource.class));
+        try (Connection connection = database.getConnection()) {
             JdbcTemplate session = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
             cluster.disconnect(session);
             session.execute("select 1");
@@ -170,21 +173,33 @@ class StoreFailureTest {
     void withoutATransactionARunIsRetriedAfterAFailedCheckpointOrALostConnection(boolean checkpoint) {
         Instance leader = cluster.lead("01 01:00", Nightly.class);
         inFirstRun(() -> {
+            jdbc(leader).execute("alter table lease_state rename to away");
             if (!checkpoint) {
                 loseConnection(leader);
             }
-            jdbc(leader).execute("alter table lease_state rename to away");
-            try {
-                leader.context().getBean(LeaderState.class).commit("position", "1");
-            } finally {
-                jdbc(leader).execute("alter table away rename to lease_state");
-            }
+            leader.context().getBean(LeaderState.class).commit("position", "1");
         });
+        leader.runUntil("01 02:00");
+        jdbc(leader).execute("alter table away rename to lease_state");
 
         leader.runUntil("02 01:00");
 
         assertThat(cluster.attempts()).containsExactly(at("01 02:00"), at("01 02:00"));
         assertThat(leader.job().lastRunFailed()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Nightly.class, InTransaction.class})
+    void aConnectionThatFailsWhileTheStoreAnswersCausesNoRetry(Class<?> type, CapturedOutput log) {
+        Instance leader = cluster.lead("01 01:00", type);
+        cluster.inEachRun(() -> {
+            throw new CannotCreateTransactionException("Another database", new SQLException("Refused", "08001"));
+        });
+
+        leader.runUntil("02 01:00");
+
+        assertThat(cluster.attempts()).hasSize(1);
+        assertThat(log).doesNotContain("retrying its run");
     }
 
     @Test
@@ -223,9 +238,10 @@ class StoreFailureTest {
         assertThat(leader.job().lastRunFailed()).isTrue();
     }
 
-    @Test
-    void aCheckpointThatIsTooLargeIsNotRetried() {
-        Instance leader = cluster.lead("01 01:00", Nightly.class);
+    @ParameterizedTest
+    @ValueSource(classes = {Nightly.class, InTransaction.class})
+    void aCheckpointThatIsTooLargeIsNotRetried(Class<?> type) {
+        Instance leader = cluster.lead("01 01:00", type);
         Lease term = leader.lease().current().orElseThrow();
         String value = "x".repeat((int) ((TransactionalState) term.state()).sizeLimit());
         inFirstRun(() -> term.state().commit("position", value));
@@ -305,7 +321,7 @@ class StoreFailureTest {
     @Configuration(proxyBeanMethods = false)
     @EnableAsync
     static class Queued implements AsyncConfigurer {
-        private final Queue<Runnable> calls = new ConcurrentLinkedQueue<>();
+        final Queue<Runnable> calls = new ConcurrentLinkedQueue<>();
 
         @Override
         public Executor getAsyncExecutor() {

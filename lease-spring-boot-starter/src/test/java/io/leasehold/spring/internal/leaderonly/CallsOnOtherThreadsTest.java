@@ -384,7 +384,7 @@ class CallsOnOtherThreadsTest {
                                 .hasStackTraceContaining(NotHolderException.class.getName());
                     }
                     partitions.forEach(partition -> onOtherThread(call));
-                    assertThat(log).contains("Service.call is skipped while other threads work", "partOfWork");
+                    assertThat(log).contains("Service.call was skipped", "partOfWork");
                     assertThatThrownBy(() -> reading.handle("1", call)).isInstanceOf(NotHolderException.class);
                     assertThat(reading.position()).isEmpty();
                     assertThat(calls).hasValue(0);

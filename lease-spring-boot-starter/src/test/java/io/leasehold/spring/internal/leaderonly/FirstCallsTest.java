@@ -144,9 +144,9 @@ class FirstCallsTest {
         assertThat(work.find()).isEmpty();
 
         assertThat(output)
-                .containsOnlyOnce("Work.run was skipped, because the application hasn't joined the election yet")
+                .containsOnlyOnce("Work.run was skipped")
                 .containsOnlyOnce("EarlyWork.start was skipped")
-                .doesNotContain("Work.find was skipped");
+                .containsOnlyOnce("Work.find was skipped");
     }
 
     @Test

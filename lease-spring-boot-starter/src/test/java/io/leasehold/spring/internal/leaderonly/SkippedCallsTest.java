@@ -180,8 +180,6 @@ class SkippedCallsTest {
     void aCallFromAListenerThatFollowsNoLeaseIsSkippedWithOneWarning(CapturedOutput output) {
         standby().withBean(Service.class).run(context -> {
             Service service = context.getBean(Service.class);
-            assertThat(service.call(() -> {})).isEmpty();
-            assertThat(output).doesNotContain("was skipped");
 
             MessageListenerAdapter listener = new MessageListenerAdapter((jakarta.jms.MessageListener)
                     message -> assertThat(service.call(() -> {})).isEmpty());

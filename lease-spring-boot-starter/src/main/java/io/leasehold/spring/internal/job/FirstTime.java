@@ -1,0 +1,67 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
+import io.leasehold.spring.internal.LeaseJobs;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first cron time after this instance's start. It can pass while a release without the job leads, and no record
+ * shows that. Guarded by {@link LeaseJobs}.
+ */
+final class FirstTime {
+    private final JobHistory history;
+    private final Schedule schedule;
+    private final LeaseJobs jobs;
+    private final Instant time;
+    private boolean hasLed;
+
+    FirstTime(JobHistory history, Schedule schedule, LeaseJobs jobs, Instant start) {
+        this.history = history;
+        this.schedule = schedule;
+        this.jobs = jobs;
+        this.time = schedule.first(start);
+    }
+
+    /**
+     * To be called at the start of each term, before the record is written.
+     *
+     * @param next the time that is still to come
+     * @return the time if the job is new and has missed it; otherwise null
+     */
+    @Nullable
+    Instant missedBefore(Instant next, Lease term) {
+        boolean isFirstTerm = !hasLed;
+        hasLed = true;
+        if (!isFirstTerm || !history.isStored() || !(schedule instanceof Schedule.Cron) || !time.isBefore(next)) {
+            return null;
+        }
+        Map<String, String> entries;
+        try {
+            entries = new HashMap<>(RecordEntry.entries(term));
+        } catch (NotHolderException termIsEnding) {
+            hasLed = false;
+            return null;
+        }
+        if (entries.containsKey(RecordEntry.keyOf(history.name()))) {
+            return null;
+        }
+        jobs.names().stream().map(RecordEntry::keyOf).forEach(entries::remove);
+        if (hasCompletedIn(entries)) {
+            history.missed(term, time, "A removed job with the same schedule has run then, so it may only be renamed");
+            return null;
+        }
+        return time;
+    }
+
+    private boolean hasCompletedIn(Map<String, String> entries) {
+        return entries.entrySet().stream()
+                .filter(entry -> entry.getKey().startsWith(RecordEntry.keyOf("")))
+                .flatMap(entry -> Stream.ofNullable(JobRecord.parse(entry.getValue())))
+                .anyMatch(record -> record.schedule().equals(schedule.id()) && record.hasCompleted(time));
+    }
+}

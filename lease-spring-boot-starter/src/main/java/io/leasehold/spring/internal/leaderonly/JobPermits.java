@@ -1,0 +1,134 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.Lease;
+import io.leasehold.internal.term.Terms;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.LeaseRuntime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets each scheduled method of each bean run once at a time within a term. Calls get the permit in the order of their
+ * arrival. Thread-safe.
+ */
+final class JobPermits {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+    private static final Duration LONG_WAIT = Duration.ofMinutes(1);
+
+    /** The first permit of each job is granted, and the others wait. */
+    private final List<Permit> queue = new ArrayList<>();
+
+    /** Creates the permit of the current thread's call. It has to be released even if it wasn't acquired. */
+    Permit newPermit(Lease term, @Nullable Object bean, LeaderOnlyMethod method) {
+        return new Permit(term, bean, method);
+    }
+
+    final class Permit {
+        private final Lease term;
+        private final @Nullable Object bean;
+        private final LeaderOnlyMethod method;
+        private final Thread thread = Thread.currentThread();
+        private final LeaderContext context = LeaderContext.current();
+        private final CompletableFuture<Void> granted = new CompletableFuture<>();
+        private final CompletableFuture<Void> released = new CompletableFuture<>();
+
+        private Permit(Lease term, @Nullable Object bean, LeaderOnlyMethod method) {
+            this.term = term;
+            this.bean = bean;
+            this.method = method;
+        }
+
+        /** @param ifRunning receives the end of the call that has the permit */
+        boolean tryAcquire(Consumer<CompletableFuture<Void>> ifRunning) {
+            Permit holder;
+            synchronized (queue) {
+                holder = holder();
+                if (holder == null) {
+                    queue.add(this);
+                    granted.complete(null);
+                    return true;
+                }
+            }
+            ifRunning.accept(holder.released);
+            return false;
+        }
+
+        /** Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first. */
+        boolean acquire(LeaseRuntime runtime) {
+            if (!enqueue()) {
+                return true;
+            }
+            CompletableFuture<Void> ended = Terms.of(term).whenEnded();
+            runtime.awaitEither(granted, ended, LONG_WAIT);
+            if (!granted.isDone() && term.isHeld()) {
+                LOG.warn(
+                        "{}: a call of the job {} has waited a minute for its previous run, and keeps waiting. If that"
+                                + " run needs a lock or a result of the caller, neither can finish",
+                        term,
+                        method);
+                CompletableFuture.anyOf(granted, ended).join();
+            }
+            return term.isHeld();
+        }
+
+        /** Returns whether the call has to wait. */
+        private boolean enqueue() {
+            synchronized (queue) {
+                Permit holder = holder();
+                if (holder == null) {
+                    granted.complete(null);
+                } else if (isPartOf(holder)) {
+                    return false;
+                } else if (blocks(holder, new ArrayList<>())) {
+                    throw new IllegalStateException("The call of the job " + method
+                            + " would deadlock, because its current run waits for a job that the caller is running."
+                            + " Always call these jobs in the same order");
+                }
+                queue.add(this);
+                return holder != null;
+            }
+        }
+
+        /** The caller of an asynchronous method doesn't wait for it, even if the executor passes its context on. */
+        private boolean isPartOf(Permit run) {
+            return thread.equals(run.thread) || (context.isNestedIn(run.context) && !method.isAsync());
+        }
+
+        /** Whether the run can't end before this call, directly or through the runs that it waits for. */
+        private boolean blocks(@Nullable Permit run, List<Permit> visited) {
+            if (run == null || visited.contains(run)) {
+                return false;
+            }
+            visited.add(run);
+            return isPartOf(run)
+                    || queue.stream()
+                            .filter(call -> !call.granted.isDone() && call.isPartOf(run))
+                            .anyMatch(call -> blocks(call.holder(), visited));
+        }
+
+        void release() {
+            synchronized (queue) {
+                queue.remove(this);
+                Permit next = holder();
+                if (next != null) {
+                    next.granted.complete(null);
+                }
+            }
+            released.complete(null);
+        }
+
+        private @Nullable Permit holder() {
+            return queue.stream()
+                    .filter(other -> other.bean == bean && other.method.equals(method) && other.term.equals(term))
+                    .findFirst()
+                    .orElse(null);
+        }
+    }
+}
