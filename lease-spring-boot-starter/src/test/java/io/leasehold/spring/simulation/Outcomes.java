@@ -61,7 +61,7 @@ final class Outcomes {
 
     /** A term that ends doesn't wait for a chain of calls that another lease's work has begun. The chain is told. */
     boolean mayLoseQueuedCall(Attempt attempt) {
-        int due = attempt.ended + Worker.ASYNC_DELAY;
+        int due = Math.min(attempt.ended, history.now) + Worker.ASYNC_DELAY;
         return due >= history.now
                 || isSevere(attempt.begun, due)
                 || history.during(MILD, attempt.begun, due)
