@@ -3,8 +3,10 @@ package io.leasehold.spring.kafka;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.AsyncListeners;
+import io.leasehold.spring.internal.DependentContainer;
 import io.leasehold.spring.internal.ListenerOwner;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
@@ -16,23 +18,56 @@ import org.springframework.kafka.listener.DelegatingMessageListener;
 import org.springframework.kafka.listener.GenericMessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
+import org.springframework.kafka.retrytopic.DestinationTopicResolver;
+import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
  * A Kafka container with the guard in front of its listener. This class sets {@code stopImmediate}, so that a stop
  * waits only for the current record, and not for all records of the last poll.
  */
-final class KafkaContainer extends ListenerContainer implements ListenerOwner {
+final class KafkaContainer extends ListenerContainer implements ListenerOwner, DependentContainer {
     private final AbstractMessageListenerContainer<?, ?> container;
+    private final Supplier<@Nullable DestinationTopicResolver> retryTopics;
 
-    private KafkaContainer(String name, AbstractMessageListenerContainer<?, ?> container) {
+    private KafkaContainer(
+            String name,
+            AbstractMessageListenerContainer<?, ?> container,
+            Supplier<@Nullable DestinationTopicResolver> retryTopics) {
         super(name, container);
         this.container = container;
+        this.retryTopics = retryTopics;
     }
 
-    static ListenerContainer of(String name, MessageListenerContainer container) {
+    static ListenerContainer of(
+            String name, MessageListenerContainer container, Supplier<@Nullable DestinationTopicResolver> retryTopics) {
         return container instanceof AbstractMessageListenerContainer<?, ?> known
-                ? new KafkaContainer(name, known)
+                ? new KafkaContainer(name, known, retryTopics)
                 : new ListenerContainer(name, container);
+    }
+
+    /** Leaves out a dead-letter handler that the application has turned off, because the leader would start it. */
+    @Override
+    public @Nullable String mainListener() {
+        String main = container.getMainListenerId();
+        return main != null && isTurnedOff() && readsDeadLetters(main) ? null : main;
+    }
+
+    /** The auto-startup of a guarded container was turned off by the starter. */
+    private boolean isTurnedOff() {
+        return !container.isAutoStartup() && listeners().noneMatch(listener -> isGuarded(listener));
+    }
+
+    private boolean readsDeadLetters(String main) {
+        DestinationTopicResolver resolver = retryTopics.get();
+        ContainerProperties properties = container.getContainerProperties();
+        Stream<String> topics = Stream.concat(
+                Stream.ofNullable(properties.getTopics()).flatMap(Stream::of),
+                Stream.ofNullable(properties.getTopicPartitions())
+                        .flatMap(Stream::of)
+                        .map(TopicPartitionOffset::getTopic));
+        return resolver == null
+                || topics.anyMatch(
+                        topic -> resolver.getDestinationTopicByName(main, topic).isDltTopic());
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -19,6 +20,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.GenericMessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.kafka.retrytopic.DestinationTopicResolver;
 
 /** Finds the containers of {@code @KafkaListener} methods by id, and container beans by name. */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
@@ -41,11 +43,17 @@ final class LeaseKafkaAutoConfiguration {
         Collection<KafkaListenerEndpointRegistry> registries = context.getBeansOfType(
                         KafkaListenerEndpointRegistry.class, false, false)
                 .values();
+        // Spring Kafka registers this bean with the first listener that has retry topics.
+        ObjectProvider<DestinationTopicResolver> retryTopics =
+                context.getBeanProvider(DestinationTopicResolver.class, false);
         return () -> Stream.concat(
                 registries.stream()
                         .flatMap(registry -> registry.getListenerContainerIds().stream()
                                 .map(id -> KafkaContainer.of(
-                                        id, Objects.requireNonNull(registry.getListenerContainer(id))))),
-                beans.entrySet().stream().map(bean -> KafkaContainer.of(bean.getKey(), bean.getValue())));
+                                        id,
+                                        Objects.requireNonNull(registry.getListenerContainer(id)),
+                                        retryTopics::getIfUnique))),
+                beans.entrySet().stream()
+                        .map(bean -> KafkaContainer.of(bean.getKey(), bean.getValue(), retryTopics::getIfUnique)));
     }
 }

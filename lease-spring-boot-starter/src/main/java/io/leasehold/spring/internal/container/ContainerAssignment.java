@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.internal.DependentContainer;
 import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.spring.internal.Refusals;
@@ -69,6 +70,17 @@ final class ContainerAssignment {
                 assigned.put(name, lease);
             }
         }
+    }
+
+    /** Assigns each container that no lease has taken to the lease of its main listener. */
+    void assignDependents() {
+        found.forEach((name, container) -> {
+            String main = container instanceof DependentContainer dependent ? dependent.mainListener() : null;
+            ManagedLease lease = main == null ? null : assigned.get(main);
+            if (lease != null) {
+                assigned.putIfAbsent(name, lease);
+            }
+        });
     }
 
     /**

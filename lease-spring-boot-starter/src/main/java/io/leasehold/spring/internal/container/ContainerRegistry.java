@@ -251,6 +251,7 @@ public final class ContainerRegistry
             assignment.assign(lease, leaderOnly.listenersOf(lease.group().admission()));
         }
         leases.forEach(assignment::assignAvailable);
+        assignment.assignDependents();
         assignment.apply(complete);
         return assignment.unassigned();
     }
