@@ -5,7 +5,9 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.ListenerBeans;
+import io.leasehold.spring.internal.ShutdownRenewals;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
@@ -13,13 +15,13 @@ import java.util.stream.Stream;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -54,7 +56,8 @@ final class LeaseRabbitAutoConfiguration {
     @Bean
     @Lazy
     @ConditionalOnMissingBean(name = "leaseRabbitListeners")
-    ListenerSource leaseRabbitListeners(ListableBeanFactory context, ConsumerFailures failures) {
+    ListenerSource leaseRabbitListeners(ApplicationContext context, ConsumerFailures failures) {
+        Duration phaseTimeout = ShutdownRenewals.phaseTimeout(context);
         Map<String, ?> beans = context.getBeansOfType(CONTAINER_BY_ID.getReturnType(), false, false);
         Collection<RabbitListenerEndpointRegistry> registries = context.getBeansOfType(
                         RabbitListenerEndpointRegistry.class, false, false)
@@ -66,14 +69,16 @@ final class LeaseRabbitAutoConfiguration {
                                         id,
                                         Objects.requireNonNull(
                                                 ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id)),
-                                        failures))),
-                beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures)));
+                                        failures,
+                                        phaseTimeout))),
+                beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures, phaseTimeout)));
     }
 
-    private static ListenerContainer adapt(String name, Object found, ConsumerFailures failures) {
+    private static ListenerContainer adapt(
+            String name, Object found, ConsumerFailures failures, Duration phaseTimeout) {
         SmartLifecycle container = (SmartLifecycle) found;
         if (container instanceof AbstractMessageListenerContainer known) {
-            return new RabbitContainer(name, known, failures);
+            return new RabbitContainer(name, known, failures, phaseTimeout);
         }
         return AMQP_1_0 ? RabbitAmqpContainer.of(name, container, failures) : new ListenerContainer(name, container);
     }

@@ -6,6 +6,7 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.AsyncListeners;
 import io.leasehold.spring.internal.ListenerOwner;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,22 +30,24 @@ import org.springframework.core.PriorityOrdered;
  * A RabbitMQ container with the guard in front of its listener. A second check precedes its interceptors, because they
  * may retry, acknowledge or reject a message.
  *
- * <p>A stop returns the prefetched messages to the queue. A simple container gets {@code forceStop}, which closes its
- * channel after the current message. In a direct container, the second check requeues them.
+ * <p>During a {@linkplain RabbitStop stop}, the second check returns the prefetched messages to the queue.
  */
 final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(RabbitContainer.class);
 
     private final AbstractMessageListenerContainer container;
     private final ConsumerFailures failures;
+    private final RabbitStop stop;
     private final AtomicBoolean justStarted = new AtomicBoolean();
     private final AtomicBoolean warned = new AtomicBoolean();
     private boolean gated;
 
-    RabbitContainer(String name, AbstractMessageListenerContainer container, ConsumerFailures failures) {
+    RabbitContainer(
+            String name, AbstractMessageListenerContainer container, ConsumerFailures failures, Duration phaseTimeout) {
         super(name, container);
         this.container = container;
         this.failures = failures;
+        this.stop = new RabbitStop(container, phaseTimeout);
     }
 
     @Override
@@ -63,9 +66,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         if (!gated) {
             gated = true;
             container.addAfterReceivePostProcessors(new Gate(this));
-            if (container instanceof SimpleMessageListenerContainer) {
-                container.setForceStop(true);
-            }
+            stop.applyDefaults();
         }
         MessageListener listener = container.getMessageListener();
         if (listener != null && !isGuarded(listener)) {
@@ -114,6 +115,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     protected void start() {
         failures.forget(container);
         justStarted.set(true);
+        stop.beforeStart();
         super.start();
         if (!container.isActive()) {
             throw new IllegalStateException("Listener " + name() + " was being stopped while it was to start");
@@ -123,7 +125,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     /** Doesn't use the container's stop callback, which is never called if a start is still in progress. */
     @Override
     protected void stop(Runnable whenStopped) {
-        container.stop();
+        stop.stop(lease(), inFlight() > 0);
         whenStopped.run();
     }
 
@@ -183,9 +185,14 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
 
         @Override
         public Message postProcessMessage(Message message) {
-            container.admit();
-            container.leave();
-            container.requireNotStopping();
+            try {
+                container.admit();
+                container.leave();
+                container.requireNotStopping();
+            } catch (ImmediateRequeueAmqpException refused) {
+                container.stop.awaitCancelledConsumers();
+                throw refused;
+            }
             container.warnOfReturns(message);
             return message;
         }

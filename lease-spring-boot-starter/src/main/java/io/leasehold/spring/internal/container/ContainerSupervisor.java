@@ -200,6 +200,10 @@ final class ContainerSupervisor {
     }
 
     private void stopped() {
+        // A RabbitMQ container reports a consumer's failure only after its other consumers have ended.
+        if (container.awaitsConsumers()) {
+            return;
+        }
         if (state == State.RUNNING) {
             enter(State.STOP_SEEN);
         } else if (state == State.STOP_SEEN) {

@@ -88,6 +88,11 @@ final class ManagedContainer {
         return container.inFlight();
     }
 
+    /** Whether a container that has begun to stop is still waiting for its consumers. */
+    boolean awaitsConsumers() {
+        return container.inFlight() > 0 && container.lifecycle().isRunning();
+    }
+
     /** Queues a start. The start is skipped if it is no longer wanted when its turn comes. */
     synchronized CompletableFuture<Void> start(BooleanSupplier wanted) {
         stopping = false;
