@@ -3,8 +3,8 @@ package io.leasehold.spring.integration;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.EndpointContainer;
+import io.leasehold.spring.internal.StopTimeouts;
 import io.leasehold.spring.internal.Waits;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -30,9 +30,6 @@ import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
  */
 class EndpointGroup extends ListenerContainer implements EndpointContainer {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointGroup.class);
-
-    /** Limits the wait for a Pub/Sub client, which waits up to an hour for an unacknowledged message. */
-    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     private final ApplicationContext context;
     private final boolean matchesWildcard;
@@ -202,13 +199,11 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
      * and handled messages would be delivered again.
      */
     private void awaitFlush() {
-        long timeoutNs = Math.min(
-                FLUSH_TIMEOUT.toNanos(), lease().settings().drainTimeout().toNanos() / 2);
         long finished;
         do {
             finished = finishedPrefetched();
             awaitQuiet();
-            Waits.pollWhile(this::isFlushing, Duration.ofNanos(timeoutNs));
+            Waits.pollWhile(this::isFlushing, StopTimeouts.FLUSH);
         } while (isFlushing() && finishedPrefetched() != finished);
         if (isFlushing()) {
             LOG.warn(

@@ -8,6 +8,7 @@ import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.FailureStreak;
 import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.StopTimeouts;
 import io.leasehold.spring.internal.Waits;
 import io.leasehold.spring.internal.stream.StreamLifecycle;
 import io.leasehold.spring.internal.stream.StreamStatus;
@@ -234,7 +235,7 @@ public final class ContainerGroup implements MessageGate.Group {
     }
 
     /**
-     * Stops the containers that ran without the lease, and waits for them, at most for the drain timeout. The context closes their
+     * Stops the containers that ran without the lease, and waits for them for a limited time. The context closes their
      * clients next, and a consumer that is still connecting may then never return. The containers of a term are left to {@link
      * #awaitStopped()}.
      */
@@ -244,7 +245,7 @@ public final class ContainerGroup implements MessageGate.Group {
         }
         stopWithoutLease();
         Predicate<ManagedContainer> busy = container -> !container.isQuiet();
-        Waits.pollWhile(() -> !names(busy).isEmpty(), lease.settings().drainTimeout());
+        Waits.pollWhile(() -> !names(busy).isEmpty(), StopTimeouts.containerStop(lease.settings()));
         List<String> overdue = names(busy);
         if (!overdue.isEmpty()) {
             LOG.warn(
@@ -258,7 +259,7 @@ public final class ContainerGroup implements MessageGate.Group {
     private void awaitQuiet() {
         containers.values().forEach(ManagedContainer::awaitQuiet);
         // Last, because a message can leave calls behind.
-        admission.awaitCalls(lease.settings().drainTimeout().dividedBy(2));
+        admission.awaitCalls(StopTimeouts.queuedCall(lease.settings()));
     }
 
     /** Warns once if the stop is overdue. Doesn't call the containers, which might block. */

@@ -10,6 +10,7 @@ import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ShutdownRenewals;
+import io.leasehold.spring.internal.StopTimeouts;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.List;
@@ -235,11 +236,11 @@ public final class ManagedLease {
         done.complete(null);
     }
 
-    /** Waits until the term is ending and all containers have begun to stop, at most for the drain timeout. */
+    /** Waits until the term is ending and all containers have begun to stop, for a limited time. */
     void awaitStopping() {
         Waits.pollWhile(
                 () -> isRunning() && (beginsWork() || group.isAnyRunning()),
-                lease.settings().drainTimeout());
+                StopTimeouts.containerStop(lease.settings()));
     }
 
     private boolean beginsWork() {

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
@@ -69,6 +70,19 @@ class StandbyShutdownTest {
             stopped.join();
             assertThat(client.isRunning()).isFalse();
             assertThat(output).doesNotContain(WARNING);
+        }
+    }
+
+    @Test
+    void theClientWaitsWithoutADrainTimeout() {
+        try (Replica standby = startStandby(TestPropertyValues.of("lease.drain-timeout=0")::applyTo)) {
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(standby::close);
+            await().until(() -> standby.lease().status().phase() == Phase.CLOSED);
+            Renewals.awaitSome(leader);
+            assertThat(client.isRunning()).isTrue();
+
+            stopCallback.join().run();
+            closed.join();
         }
     }
 

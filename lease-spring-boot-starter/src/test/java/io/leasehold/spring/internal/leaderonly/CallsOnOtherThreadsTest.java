@@ -20,6 +20,7 @@ import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.FakeStream;
+import io.leasehold.spring.support.Renewals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -276,6 +277,25 @@ class CallsOnOtherThreadsTest {
                     await().until(() -> listeners(context).stage() == ListenersStatus.Stage.HELD_BACK);
                     assertThat(log).contains("1 @Async calls of @LeaderOnly methods haven't begun");
                     clock.advance(Duration.ofHours(2));
+                });
+    }
+
+    @Test
+    void theReleaseWaitsForAQueuedCallWithoutADrainTimeout() {
+        application(false)
+                .withPropertyValues("lease.name=orders", "lease.drain-timeout=0", "lease.renew-interval=100ms")
+                .run(context -> {
+                    Service service = context.getBean(Service.class);
+                    LeaderLease lease = context.getBean(LeaderLease.class);
+                    await().until(() -> listeners(context).stage() == ListenersStatus.Stage.STARTED);
+                    service.call(() -> service.callLater(calls::incrementAndGet));
+
+                    lease.rest(Duration.ofDays(1));
+                    Renewals.awaitSome(lease);
+                    queue.remove().run();
+
+                    assertThat(calls).hasValue(1);
+                    awaitRelease(context);
                 });
     }
 
