@@ -40,7 +40,8 @@ class JmsQueueTest extends ListenerContract {
     /** Artemis drops a message after ten delivery attempts. */
     @Test
     void handOversCostNoDeliveryAttempts() {
-        assertThat(aBacklogSurvivesHandOvers(13)).doesNotHaveDuplicates();
+        assertThat(aBacklogSurvivesHandOvers(13, "spring.jms.listener.min-concurrency=1"))
+                .doesNotHaveDuplicates();
     }
 
     @Test

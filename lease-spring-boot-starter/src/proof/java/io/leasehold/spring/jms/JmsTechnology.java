@@ -55,6 +55,8 @@ final class JmsTechnology implements ListenerTechnology {
         return new String[] {
             BootModules.only("jms", "artemis"),
             "spring.jms.listener.receive-timeout=100ms",
+            // Each consumer of a topic would get its own copy.
+            "spring.jms.listener.min-concurrency=" + (topic ? 1 : 3),
             "spring.artemis.mode=native",
             "spring.artemis.embedded.enabled=false",
             "spring.artemis.broker-url=" + URL,

@@ -16,9 +16,11 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 
-/** Kafka, with one node and topics of one partition. */
+/** Kafka, with one node and a consumer for each partition. */
 final class KafkaTechnology implements ListenerTechnology {
-    private final KafkaNode node = new KafkaNode();
+    private static final int PARTITIONS = 2;
+
+    private final KafkaNode node = new KafkaNode(PARTITIONS);
     private final DefaultKafkaProducerFactory<String, String> producers = new DefaultKafkaProducerFactory<>(
             Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, node.address()),
             new StringSerializer(),
@@ -52,6 +54,8 @@ final class KafkaTechnology implements ListenerTechnology {
             BootModules.only("kafka"),
             "spring.kafka.consumer.fetch-max-wait=50ms",
             "spring.kafka.listener.poll-timeout=200ms",
+            "spring.kafka.listener.concurrency=" + PARTITIONS,
+            "spring.kafka.consumer.heartbeat-interval=100ms",
             "spring.kafka.bootstrap-servers=" + node.address(),
             "spring.kafka.consumer.group-id=${destination}",
             "spring.kafka.consumer.auto-offset-reset=earliest",
@@ -73,7 +77,12 @@ final class KafkaTechnology implements ListenerTechnology {
 
     @Override
     public void publish(String destination, String text) {
-        new KafkaTemplate<>(producers).send(destination, text).join();
+        publish(destination, Integer.toString(text.hashCode()), text);
+    }
+
+    /** Records with the same key keep their order. */
+    void publish(String destination, String key, String text) {
+        new KafkaTemplate<>(producers).send(destination, key, text).join();
     }
 
     record Orders(Consumer<String> handler) {

@@ -64,7 +64,7 @@ class KafkaTest extends ListenerContract {
         for (int i = 0; i < 20; i++) {
             publishOneMore();
         }
-        aStopEndsAfterTheMessageAtHand();
+        aStopEndsAfterTheMessageAtHand("spring.kafka.listener.concurrency=1");
     }
 
     @ParameterizedTest
@@ -129,8 +129,8 @@ class KafkaTest extends ListenerContract {
     @Test
     void anOffsetWaitsForTheReturnedFuture(CapturedOutput output) {
         Asynchronous listener = new Asynchronous();
-        KAFKA.publish(destination() + "-own", "completes");
-        KAFKA.publish(destination() + "-own", "stays open");
+        KAFKA.publish(destination() + "-own", "key", "completes");
+        KAFKA.publish(destination() + "-own", "key", "stays open");
         ListeningReplica replica = startWith(context -> context.registerBean(Asynchronous.class, () -> listener));
         await().until(() -> listener.begun.size() == 2);
 

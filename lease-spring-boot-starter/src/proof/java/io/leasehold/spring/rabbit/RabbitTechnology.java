@@ -61,6 +61,8 @@ final class RabbitTechnology implements ListenerTechnology {
             "spring.rabbitmq.host=127.0.0.1",
             "spring.rabbitmq.port=" + node.port(),
             "spring.rabbitmq.listener.type=" + kind,
+            "spring.rabbitmq.listener.simple.concurrency=${consumers:3}",
+            "spring.rabbitmq.listener.direct.consumers-per-queue=${consumers:3}",
         };
     }
 

@@ -66,20 +66,20 @@ class RabbitTest extends ListenerContract {
     @ValueSource(strings = {"simple", "direct"})
     void aStopOfEitherContainerEndsAfterTheMessageAtHand(String kind) {
         RABBIT.publish(destination(), "waiting", 100);
-        aStopEndsAfterTheMessageAtHand("spring.rabbitmq.listener.type=" + kind);
+        aStopEndsAfterTheMessageAtHand("consumers=1", "spring.rabbitmq.listener.type=" + kind);
     }
 
     @Test
     void handOversThatUseUpTheDeliveriesOfAQuorumQueueAreReported(CapturedOutput output) {
         RABBIT.limitDeliveries(destination(), 20);
-        assertThat(aBacklogSurvivesHandOvers(6)).doesNotHaveDuplicates();
+        assertThat(aBacklogSurvivesHandOvers(6, "consumers=1")).doesNotHaveDuplicates();
         assertThat(output).contains("Set spring.rabbitmq.listener.simple.prefetch to 1");
     }
 
     @Test
     void withAPrefetchOfOneHandOversStayBelowTheDeliveryLimit() {
         RABBIT.limitDeliveries(destination(), 3);
-        assertThat(aBacklogSurvivesHandOvers(7, "spring.rabbitmq.listener.simple.prefetch=1"))
+        assertThat(aBacklogSurvivesHandOvers(7, "consumers=1", "spring.rabbitmq.listener.simple.prefetch=1"))
                 .doesNotHaveDuplicates();
     }
 

@@ -21,8 +21,18 @@ import org.springframework.util.FileSystemUtils;
 public final class KafkaNode {
     private final int port = Ports.reserve();
     private final int controllerPort = Ports.reserve();
+    private final int partitions;
     private @Nullable Path directory;
     private @Nullable KafkaRaftServer server;
+
+    public KafkaNode() {
+        this(1);
+    }
+
+    /** With so many partitions in each topic that it creates. */
+    public KafkaNode(int partitions) {
+        this.partitions = partitions;
+    }
 
     public String address() {
         return "127.0.0.1:" + port;
@@ -61,6 +71,7 @@ public final class KafkaNode {
                 Map.entry("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"),
                 Map.entry("controller.listener.names", "CONTROLLER"),
                 Map.entry("controller.quorum.voters", "1@127.0.0.1:" + controllerPort),
+                Map.entry("num.partitions", Integer.toString(partitions)),
                 Map.entry("log.dirs", home.toString()),
                 Map.entry("offsets.topic.replication.factor", "1"),
                 Map.entry("offsets.topic.num.partitions", "1"),
