@@ -26,7 +26,7 @@ import org.springframework.util.ClassUtils;
 final class StoreFailures {
     private static final int MAX_CAUSES = 100;
     private static final boolean HAS_MONGO =
-            ClassUtils.isPresent("com.mongodb.MongoException", StoreFailures.class.getClassLoader());
+            ClassUtils.isPresent("com.mongodb.client.ClientSession", StoreFailures.class.getClassLoader());
 
     private final Lease term;
     private boolean beforeMethod;
