@@ -79,10 +79,7 @@ class KafkaTest extends ListenerContract {
             replica = startWith(context -> registerContainer(context, topic, kind.listener(received::add)));
             container = replica.context().getBean(AbstractMessageListenerContainer.class);
             assertThat(replica.listeners().stopped()).contains("bean", "orders");
-            await().until(() -> {
-                container.start();
-                return replica.listeners().refusedMessages() > 0;
-            });
+            replica.startUntilRefused(container, () -> {});
             assertThat(received).isEmpty();
         }
         await().until(() -> received.contains("waiting"));
@@ -148,10 +145,7 @@ class KafkaTest extends ListenerContract {
         ListeningReplica standby;
         try (LeaderLease other = holdElsewhere()) {
             standby = startWith(customizer);
-            await().until(() -> {
-                standby.container().start();
-                return standby.listeners().refusedMessages() > 0;
-            });
+            standby.startUntilRefused(standby.container(), () -> {});
             await().until(() -> !standby.container().isRunning());
             assertThat(standby.received().begun()).isEmpty();
         }

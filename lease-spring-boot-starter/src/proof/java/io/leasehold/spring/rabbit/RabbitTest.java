@@ -113,10 +113,7 @@ class RabbitTest extends ListenerContract {
                 return container;
             }));
             assertThat(replica.listeners().stopped()).contains("bean", "orders");
-            await().until(() -> {
-                container.start();
-                return replica.listeners().refusedMessages() > 0;
-            });
+            replica.startUntilRefused(container, () -> {});
             assertThat(received).isEmpty();
         }
         await().until(() -> received.contains("waiting"));

@@ -50,7 +50,7 @@ import org.springframework.core.annotation.Order;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class ListenerContract {
     protected static final Duration A_WHILE = Duration.ofMillis(500);
-    private static final Duration PUBLISH_INTERVAL = Duration.ofMillis(100);
+    static final Duration PUBLISH_INTERVAL = Duration.ofMillis(100);
 
     private final ListenerTechnology technology;
     private final List<ListeningReplica> replicas = new ArrayList<>();
@@ -477,12 +477,7 @@ public abstract class ListenerContract {
         ListeningReplica standby;
         try (LeaderLease other = holdElsewhere()) {
             standby = start(ListenerContract::finish, properties);
-            // Now and then it is stopped before it has received anything.
-            await().pollInterval(PUBLISH_INTERVAL).until(() -> {
-                standby.container().start();
-                publish("confidential");
-                return standby.refused() > 0;
-            });
+            standby.startUntilRefused(standby.container(), () -> publish("confidential"));
             await().until(() -> !standby.container().isRunning());
             assertThat(standby.received().begun()).isEmpty();
         }

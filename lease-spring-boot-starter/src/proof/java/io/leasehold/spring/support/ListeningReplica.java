@@ -50,6 +50,7 @@ public record ListeningReplica(
                 .initializers(created -> {
                     GenericApplicationContext generic = (GenericApplicationContext) created;
                     technology.addListener(generic, text -> received.handle(generic.getBean(LeaderLease.class), text));
+                    generic.registerBean(PausableTimer.class, PausableTimer::new);
                     customizer.accept(generic);
                 })
                 .run();
@@ -64,6 +65,24 @@ public record ListeningReplica(
     /** Messages that reached it and were not handled. */
     long refused() {
         return listeners().refusedMessages() + listeners().skippedCalls();
+    }
+
+    /**
+     * Starts a container on this standby, and waits until it has refused a message. The poll that would stop the container
+     * is paused, because Kafka consumers that are stopped while they join can keep their group rebalancing.
+     */
+    public void startUntilRefused(SmartLifecycle started, Runnable publish) {
+        context.getBean(PausableTimer.class)
+                .pauseDuring(() -> await().pollInterval(ListenerContract.PUBLISH_INTERVAL)
+                        .until(() -> {
+                            if (refused() > 0) {
+                                return true;
+                            }
+                            // Repeated, because a poll that had already begun can stop it.
+                            started.start();
+                            publish.run();
+                            return false;
+                        }));
     }
 
     boolean isIdle() {
