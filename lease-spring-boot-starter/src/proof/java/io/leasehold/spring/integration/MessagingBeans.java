@@ -4,9 +4,11 @@ import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.integration.AckMode;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubMessageSource;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.integration.MessagingInstance.Work;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.springframework.context.annotation.Bean;
@@ -65,6 +67,16 @@ final class MessagingBeans {
         public void store(Message<String> message) {
             work.store(message.getPayload());
             GcpPubSubHeaders.getOriginalMessage(message).orElseThrow().ack().join();
+        }
+    }
+
+    /** Leaves the acknowledgement of its one message to the test. */
+    static class AcknowledgesLater {
+        final CompletableFuture<BasicAcknowledgeablePubsubMessage> received = new CompletableFuture<>();
+
+        @ServiceActivator(inputChannel = "input")
+        public void keep(Message<String> message) {
+            received.complete(GcpPubSubHeaders.getOriginalMessage(message).orElseThrow());
         }
     }
 

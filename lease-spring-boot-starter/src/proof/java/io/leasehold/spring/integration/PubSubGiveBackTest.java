@@ -3,6 +3,7 @@ package io.leasehold.spring.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Briefly;
 import io.leasehold.HookedLeaseStore;
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
@@ -176,6 +177,33 @@ class PubSubGiveBackTest {
             await().until(() -> server.waiting() == BACKLOG);
             assertThat(leader.work().begun).hasValue(0);
             assertThat(server.acknowledged()).isEmpty();
+        }
+    }
+
+    @Test
+    void aStopWaitsForALateAcknowledgementWithoutADrainTimeout() {
+        server.publish(1);
+        try (MessagingInstance leader = MessagingInstance.onPubSub(
+                server.address(),
+                store,
+                List.of(MessagingBeans.Adapter.class, MessagingBeans.AcknowledgesLater.class),
+                "lease.listeners=adapter",
+                "adapter.ack=MANUAL",
+                "lease.drain-timeout=0")) {
+            MessagingBeans.AcknowledgesLater handler =
+                    leader.replica().context().getBean(MessagingBeans.AcknowledgesLater.class);
+            await().until(handler.received::isDone);
+            other.start();
+
+            leader.replica().lease().stepDown();
+            await().until(() -> server.openStreams() == 0);
+            Briefly.watch(
+                    Duration.ofMillis(300),
+                    () -> assertThat(leader.replica().listeners().stage()).isEqualTo(ListenersStatus.Stage.STOPPING));
+            handler.received.join().ack().join();
+
+            await().until(other::isHeld);
+            assertThat(server.acknowledged()).hasSize(1);
         }
     }
 
