@@ -1,6 +1,5 @@
 package io.leasehold.spring.integration;
 
-import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 
@@ -17,11 +16,12 @@ final class RabbitEndpoint extends InboundEndpoint {
         throw new ImmediateRequeueAmqpException(refusal);
     }
 
+    /** An endpoint doesn't expose its container, so the starter can neither read nor set the timeout. */
     @Override
-    @Nullable
     String warning(boolean isBinding) {
-        return isBinding
-                ? null
-                : "If it has a retry recoverer, that has to rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost";
+        return "A hand-over repeats a message that outlasts its container's shutdownTimeout, by default 5 s. Set that above your longest message"
+                + (isBinding
+                        ? ", in a ListenerContainerCustomizer"
+                        : ". If it has a retry recoverer, that has to rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost");
     }
 }
