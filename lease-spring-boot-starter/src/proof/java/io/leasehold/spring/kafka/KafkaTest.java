@@ -79,7 +79,7 @@ class KafkaTest extends ListenerContract {
             replica = startWith(context -> registerContainer(context, topic, kind.listener(received::add)));
             container = replica.context().getBean(AbstractMessageListenerContainer.class);
             assertThat(replica.listeners().stopped()).contains("bean", "orders");
-            replica.startUntilRefused(container, () -> {});
+            replica.startUntilRefused(container);
             assertThat(received).isEmpty();
         }
         await().until(() -> received.contains("waiting"));
@@ -145,7 +145,7 @@ class KafkaTest extends ListenerContract {
         ListeningReplica standby;
         try (LeaderLease other = holdElsewhere()) {
             standby = startWith(customizer);
-            standby.startUntilRefused(standby.container(), () -> {});
+            standby.startUntilRefused(standby.container());
             await().until(() -> !standby.container().isRunning());
             assertThat(standby.received().begun()).isEmpty();
         }

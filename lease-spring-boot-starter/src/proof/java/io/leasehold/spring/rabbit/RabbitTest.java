@@ -113,7 +113,7 @@ class RabbitTest extends ListenerContract {
                 return container;
             }));
             assertThat(replica.listeners().stopped()).contains("bean", "orders");
-            replica.startUntilRefused(container, () -> {});
+            replica.startUntilRefused(container);
             assertThat(received).isEmpty();
         }
         await().until(() -> received.contains("waiting"));

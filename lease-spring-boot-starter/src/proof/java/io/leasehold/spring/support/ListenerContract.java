@@ -477,7 +477,12 @@ public abstract class ListenerContract {
         ListeningReplica standby;
         try (LeaderLease other = holdElsewhere()) {
             standby = start(ListenerContract::finish, properties);
-            standby.startUntilRefused(standby.container(), () -> publish("confidential"));
+            standby.repeatWithoutPolling(
+                    () -> {
+                        standby.container().start();
+                        publish("confidential");
+                    },
+                    () -> standby.refused() > 0);
             await().until(() -> !standby.container().isRunning());
             assertThat(standby.received().begun()).isEmpty();
         }

@@ -8,8 +8,10 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.ListenersStatus.Stage;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.WebApplicationType;
@@ -67,22 +69,26 @@ public record ListeningReplica(
         return listeners().refusedMessages() + listeners().skippedCalls();
     }
 
+    /** Starts a container on this standby, and waits until its guard has refused a message. */
+    public void startUntilRefused(SmartLifecycle started) {
+        repeatWithoutPolling(started::start, () -> listeners().refusedMessages() > 0);
+    }
+
     /**
-     * Starts a container on this standby, and waits until it has refused a message. The poll that would stop the container
-     * is paused, because Kafka consumers that are stopped while they join can keep their group rebalancing.
+     * Pauses the poll that stops a standby's containers, because stopping a Kafka consumer while it joins can keep its group
+     * rebalancing. Repeats the attempt, because a poll may already have begun.
      */
-    public void startUntilRefused(SmartLifecycle started, Runnable publish) {
+    void repeatWithoutPolling(Runnable attempt, BooleanSupplier succeeded) {
+        Callable<Boolean> step = () -> {
+            if (succeeded.getAsBoolean()) {
+                return true;
+            }
+            attempt.run();
+            return false;
+        };
         context.getBean(PausableTimer.class)
-                .pauseDuring(() -> await().pollInterval(ListenerContract.PUBLISH_INTERVAL)
-                        .until(() -> {
-                            if (refused() > 0) {
-                                return true;
-                            }
-                            // Repeated, because a poll that had already begun can stop it.
-                            started.start();
-                            publish.run();
-                            return false;
-                        }));
+                .pauseDuring(() ->
+                        await().pollInterval(ListenerContract.PUBLISH_INTERVAL).until(step));
     }
 
     boolean isIdle() {
