@@ -19,9 +19,9 @@ final class RabbitEndpoint extends InboundEndpoint {
     /** An endpoint doesn't expose its container, so the starter can neither read nor set the timeout. */
     @Override
     String warning(boolean isBinding) {
-        return "A hand-over repeats a message that outlasts its container's shutdownTimeout, by default 5 s. Set that above your longest message"
+        return "At a hand-over, a message is delivered again if it doesn't finish within the container's shutdownTimeout (5 s by default). If your messages take longer, raise the timeout"
                 + (isBinding
-                        ? ", in a ListenerContainerCustomizer"
-                        : ". If it has a retry recoverer, that has to rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost");
+                        ? " with a ListenerContainerCustomizer"
+                        : ". A retry recoverer must rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost");
     }
 }
