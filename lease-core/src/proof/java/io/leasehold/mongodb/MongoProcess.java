@@ -5,6 +5,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
+import io.leasehold.faults.Signals;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -119,12 +120,7 @@ final class MongoProcess implements AutoCloseable {
 
     /** Stops the process. Its connections stay open. */
     void freeze() throws IOException, InterruptedException {
-        int status = new ProcessBuilder("kill", "-STOP", Long.toString(process.pid()))
-                .start()
-                .waitFor();
-        if (status != 0) {
-            throw new IllegalStateException("kill has exited with code " + status);
-        }
+        Signals.send("STOP", process.pid());
     }
 
     int port() {

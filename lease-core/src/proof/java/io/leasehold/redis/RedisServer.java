@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
+import io.leasehold.faults.Signals;
 import io.lettuce.core.RedisURI;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -110,12 +111,12 @@ public final class RedisServer implements AutoCloseable {
 
     /** Freezes the process. It keeps its connections and accepts new ones, but doesn't reply. */
     void pause() {
-        signal("-STOP");
+        signal("STOP");
     }
 
     /** Lets the process go on. */
     void resume() {
-        signal("-CONT");
+        signal("CONT");
     }
 
     private void signal(String name) {
@@ -123,13 +124,9 @@ public final class RedisServer implements AutoCloseable {
             throw new IllegalStateException("redis-server does not run");
         }
         try {
-            new ProcessBuilder("kill", name, Long.toString(process.pid()))
-                    .start()
-                    .waitFor();
+            Signals.send(name, process.pid());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
         }
     }
 

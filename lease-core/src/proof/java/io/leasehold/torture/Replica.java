@@ -2,6 +2,7 @@ package io.leasehold.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.faults.Signals;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -114,12 +115,12 @@ final class Replica {
     }
 
     void pause() throws IOException, InterruptedException {
-        signal("-STOP");
+        Signals.send("STOP", process.pid());
         paused = true;
     }
 
     void resume() throws IOException, InterruptedException {
-        signal("-CONT");
+        Signals.send("CONT", process.pid());
         paused = false;
     }
 
@@ -193,9 +194,5 @@ final class Replica {
     /** Ends it at last; one that hangs in a file system dies of this as soon as it is let go. */
     void endNow() throws InterruptedException {
         boolean unused = process.destroyForcibly().waitFor(2, TimeUnit.SECONDS);
-    }
-
-    private void signal(String signal) throws IOException, InterruptedException {
-        Command.run("kill", signal, String.valueOf(process.pid()));
     }
 }

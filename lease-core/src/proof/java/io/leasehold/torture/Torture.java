@@ -50,9 +50,7 @@ final class Torture {
 
     static void requireSignals() throws IOException, InterruptedException {
         Requirements.require(
-                Command.succeeds(
-                        "kill", "-0", String.valueOf(ProcessHandle.current().pid())),
-                "there is no kill, which stops and continues processes");
+                Command.succeeds("sh", "-c", "kill -s 0 $$"), "there is no shell that can stop and continue processes");
     }
 
     static void requireRoot() throws IOException, InterruptedException {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Release;
+import io.leasehold.faults.Signals;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -128,10 +129,7 @@ final class ReleaseProcess implements AutoCloseable {
     }
 
     void signal(String signal) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
-                        .start()
-                        .waitFor())
-                .isZero();
+        Signals.send(signal, process.pid());
     }
 
     @Override

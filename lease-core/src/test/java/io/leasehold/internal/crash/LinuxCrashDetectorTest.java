@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.faults.Signals;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -144,7 +145,7 @@ class LinuxCrashDetectorTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "Needs Linux's /proc")
     void aRealProcessHasEndedOnceItIsKilledAndNotWhileItIsFrozen() throws Exception {
         LinuxCrashDetector real = new LinuxCrashDetector(PROC);
         Process sleeping = new ProcessBuilder("sleep", "100").start();
@@ -153,10 +154,7 @@ class LinuxCrashDetectorTest {
             assertThat(real.process()).isEqualTo(nameOf(ProcessHandle.current().pid()));
             assertThat(real.hasEnded(real.process(), false)).isFalse();
             assertThat(real.hasEnded(name, false)).isFalse();
-            assertThat(new ProcessBuilder("kill", "-STOP", String.valueOf(sleeping.pid()))
-                            .start()
-                            .waitFor())
-                    .isZero();
+            Signals.send("STOP", sleeping.pid());
             assertThat(real.hasEnded(name, false)).isFalse();
             sleeping.destroyForcibly().waitFor();
             assertThat(real.hasEnded(name, false)).isTrue();
@@ -166,7 +164,7 @@ class LinuxCrashDetectorTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "Needs Linux's /proc")
     void aRealProcessThatNobodyReapsHasEnded() throws Exception {
         Process parent = new ProcessBuilder("sh", "-c", "sleep 100 & echo $!; exec sleep 100").start();
         try (BufferedReader output = parent.inputReader()) {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.faults.Signals;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.state.LeaderState;
 import java.io.IOException;
@@ -118,13 +119,7 @@ class FreezingProgram {
             if (armed && now == moment) {
                 try {
                     Files.createFile(marker);
-                    new ProcessBuilder(
-                                    "kill",
-                                    "-STOP",
-                                    Long.toString(ProcessHandle.current().pid()))
-                            .start()
-                            .onExit()
-                            .join();
+                    Signals.send("STOP", ProcessHandle.current().pid());
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }

@@ -3,6 +3,7 @@ package io.leasehold.spring.transaction;
 import static io.leasehold.spring.transaction.MongoOrders.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.faults.Signals;
 import io.leasehold.spring.transaction.FreezingProgram.Moment;
 import io.leasehold.state.StateStoreException;
 import java.io.File;
@@ -15,11 +16,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A leader's process is stopped inside a MongoDB transaction, and continues after another instance has done the work. */
+@Tag("full")
 class FrozenOnMongoTest {
 
     /** Jars that the program doesn't need, and that would slow down its start. */
@@ -54,9 +57,7 @@ class FrozenOnMongoTest {
                         MongoOrders orders = MongoOrders.of(successor);
                         patiently().until(() -> orders.numbers().contains(FreezingProgram.LAST));
 
-                        new ProcessBuilder("kill", "-CONT", Long.toString(frozen.pid()))
-                                .start()
-                                .waitFor();
+                        Signals.send("CONT", frozen.pid());
                         patiently().until(() -> Files.readString(log).contains(FreezingProgram.THAWED));
 
                         assertThat(orders.numbers())

@@ -3,6 +3,7 @@ package io.leasehold.spring.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.faults.Signals;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -175,23 +176,16 @@ final class StoringProcesses implements AutoCloseable {
 
     /** Sends SIGTERM, and waits until the process has ended. */
     void terminate(int number) throws Exception {
-        signal("TERM", processes.get(number));
+        Signals.send("TERM", processes.get(number).pid());
         processes.get(number).waitFor();
     }
 
     void freeze() throws Exception {
         long[] leader = awaitLeader();
         Process process = processes.get((int) leader[0]);
-        signal("STOP", process);
+        Signals.send("STOP", process.pid());
         awaitSuccessor(leader[1]);
-        signal("CONT", process);
-    }
-
-    private void signal(String signal, Process process) throws Exception {
-        assertThat(new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
-                        .start()
-                        .waitFor())
-                .isZero();
+        Signals.send("CONT", process.pid());
     }
 
     void check() throws SQLException {
