@@ -20,6 +20,10 @@ public enum Release {
         this.commit = commit;
     }
 
+    public static Release latest() {
+        return values()[values().length - 1];
+    }
+
     public String commit() {
         return commit;
     }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Random settings: they hold every relation, down to a term that can be held and renewed, or the setting is named. */
 @Tag("search")
+@Tag("full")
 class SettingsFuzzTest {
     private static final List<String> SETTINGS = List.of(
             "name",

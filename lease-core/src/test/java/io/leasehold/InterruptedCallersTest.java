@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -114,6 +115,7 @@ class InterruptedCallersTest {
     }
 
     @Test
+    @Tag("slow")
     void interruptsOfTheThreadsThatRenewEndNoTerm() {
         lead();
         AtomicInteger rounds = new AtomicInteger();

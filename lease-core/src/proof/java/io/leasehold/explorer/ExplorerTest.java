@@ -26,7 +26,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * history to repeat, the world in its first line and an event in each of the others, as a violation prints it.
  */
 @ExtendWith(QuietLog.class)
-@Tag("proof")
 @Tag("search")
 class ExplorerTest {
     private static final int STATES =

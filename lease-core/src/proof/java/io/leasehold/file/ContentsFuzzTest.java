@@ -26,6 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Any file is either parsed correctly or refused by name. An older file is never used in its place. */
 @Tag("search")
+@Tag("full")
 class ContentsFuzzTest {
     private static final String LEASE =
             "{\"holder\":\"a\",\"claim\":\"c\",\"epoch\":7,\"sequence\":3,\"ttl\":\"PT30S\","

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The size limit of the state on real databases. */
 @Tag("servers")
+@Tag("full")
 class LargeStatesTest {
     @RegisterExtension
     final SteppedLeases time = new SteppedLeases();

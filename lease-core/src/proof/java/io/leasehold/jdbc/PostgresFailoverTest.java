@@ -29,6 +29,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** A streaming replica that has missed the last transactions is promoted. */
 @Tag("servers")
+@Tag("full")
 class PostgresFailoverTest {
     @RegisterExtension
     final SteppedLeases time = new SteppedLeases();

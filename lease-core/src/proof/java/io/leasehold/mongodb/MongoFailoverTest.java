@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A replica set of three members whose primary changes, or loses its majority. */
 @Tag("servers")
 @SuppressWarnings("NullAway.Init")
+@Tag("full")
 class MongoFailoverTest {
     private static final Duration SHORT = Duration.ofSeconds(2);
 

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 @Tag("servers")
+@Tag("full")
 class MongoNetworkFaultsTest extends NetworkFaultsContract {
     /**
      * The driver's monitor stays quiet, so that it can't receive a fault meant for a call. The driver doesn't retry, because the

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** The work and its checkpoint stay together when the primary changes during a transaction. */
 @Tag("servers")
+@Tag("full")
 class MongoTransactionFailoverTest {
     private final MongoReplicaSet server = MongoReplicaSet.start(3);
     private final String database = MongoReplicaSet.newDatabase();

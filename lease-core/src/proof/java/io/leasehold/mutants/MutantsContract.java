@@ -17,9 +17,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * violation that the rule prevents. See {@link Counterexamples}.
  */
 @ExtendWith(QuietLog.class)
-@Tag("proof")
 @Tag("search")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("full")
 abstract class MutantsContract {
     @TempDir
     Path output;

@@ -9,7 +9,6 @@ import java.lang.reflect.Method;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -17,7 +16,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Removes each rule for offers from the source. Its test in {@code OfferTest} then has to fail. */
-@Tag("proof")
 class OfferMutantsTest {
     private static final String LEADER = "internal/election/Leader.java";
 

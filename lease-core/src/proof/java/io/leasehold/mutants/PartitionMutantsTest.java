@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The rules of the partitions, each taken out: the search, the random histories or a test of the rule notices it. */
 @ExtendWith(QuietLog.class)
-@Tag("proof")
 @Tag("search")
+@Tag("full")
 class PartitionMutantsTest {
     @TempDir
     Path output;

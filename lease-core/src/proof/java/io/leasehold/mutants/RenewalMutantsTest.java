@@ -12,7 +12,6 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,7 +20,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Removes each rule for unverified renewals from the source. Its test in {@link UnverifiedRenewalTest} then has to fail. */
-@Tag("proof")
 class RenewalMutantsTest {
     private static final String LEADER = "internal/election/Leader.java";
     private static final String STORE = "file/FileLeaseStore.java";

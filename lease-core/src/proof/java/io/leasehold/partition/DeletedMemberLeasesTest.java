@@ -8,6 +8,7 @@ import io.leasehold.store.LeaseRecord;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator cleans up member leases. No partition gets two workers, repeats an epoch or loses a checkpoint. */
+@Tag("full")
 class DeletedMemberLeasesTest {
     private final Path directory;
 

@@ -14,6 +14,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /** Partitions on a real SeaweedFS, for a user that may only list the bucket, and read and write below the prefix. */
 @Tag("servers")
+@Tag("full")
 class S3PartitionsTest {
     private final S3Stores.Options options = new S3Stores.Options(
             SeaweedServer.BUCKET, S3Stores.Options.DEFAULT_PREFIX + UUID.randomUUID() + "/", SharedStore.TIMEOUT);

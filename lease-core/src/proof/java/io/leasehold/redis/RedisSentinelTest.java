@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A master, its replica, and a sentinel that lets the replica succeed it. */
 @Tag("servers")
 @Timeout(180)
+@Tag("full")
 class RedisSentinelTest {
     private static final Duration RENEW = Duration.ofMillis(200);
     private static final Duration CALL = Duration.ofSeconds(10);

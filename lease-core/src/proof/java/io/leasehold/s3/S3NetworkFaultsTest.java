@@ -10,6 +10,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /** The client has the SDK's default retries and no timeouts of its own. */
 @Tag("servers")
+@Tag("full")
 class S3NetworkFaultsTest extends NetworkFaultsContract {
     private final String name = "test-" + UUID.randomUUID();
 

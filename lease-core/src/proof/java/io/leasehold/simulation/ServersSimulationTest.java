@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(QuietLog.class)
 @Tag("servers")
 @Tag("search")
+@Tag("full")
 class ServersSimulationTest {
     private static final long RUNS_WITH_REDIS = 200;
     private static final long RUNS_WITH_KUBERNETES = 25;

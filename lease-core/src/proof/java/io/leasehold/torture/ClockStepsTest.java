@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** One host's wall clock is set and drifts, while the lease is renewed by it and by another. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class ClockStepsTest {
     private static final List<Duration> STEPS = List.of(
             Duration.ofHours(-1), Duration.ofHours(1), Duration.ofMinutes(3), Duration.ofMinutes(-3), Duration.ZERO);

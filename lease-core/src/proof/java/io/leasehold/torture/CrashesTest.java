@@ -51,7 +51,7 @@ class CrashesTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "Crash detection needs Linux's /proc")
     void aLoneInstanceThatIsKilledAndStartedAgainLeadsBeforeTheTtl() throws Exception {
         Timing usual = Timing.NO_EXPIRY;
         Timing timing = new Timing(usual.ttl(), Duration.ofSeconds(1), usual.drain(), usual.skew());

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Somebody does something to the directories, or to who may use them, while processes contend. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class DirectoriesTest {
     private static final Timing TIMING = Timing.ofMillis(500);
     private static final double LONG_TTLS = 2.5;

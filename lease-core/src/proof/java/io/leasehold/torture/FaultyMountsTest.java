@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Two hosts whose views of one storage fail in every way, one at a time. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class FaultyMountsTest {
     private static final List<String> MODES = List.of(
             "eio-read",

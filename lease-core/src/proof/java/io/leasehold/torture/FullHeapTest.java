@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A heap that is full for longer than a ttl, and free again, ends no election and leaves no former leader working. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class FullHeapTest {
     private static final Duration TTL = Duration.ofSeconds(2);
     private static final Duration FULL = TTL.multipliedBy(3);

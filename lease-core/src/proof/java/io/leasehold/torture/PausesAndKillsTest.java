@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Processes that are stopped, continued, killed, told to step down and started again, at any moment. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class PausesAndKillsTest {
     private static final int ROUNDS = Integer.getInteger(Torture.ROUNDS, Torture.orInSoak(30, 200));
     private static final int ROUNDS_UNTIL_CALM = Torture.orInSoak(5, 20);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What everybody has enough of runs out: open files, blocks of the file system, memory. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class ScarcityTest {
     private static final Timing TIMING = Timing.ofMillis(500);
     private static final int ROUNDS = Torture.orInSoak(1, 2);

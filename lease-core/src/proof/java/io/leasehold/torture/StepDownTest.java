@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nothing goes wrong: one process steps down in the middle of its work, and the other begins as soon as it may. */
 @Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class StepDownTest {
     private static final int ROUNDS = Torture.orInSoak(6, 12);
     private static final long WORK_MS = 300;

@@ -17,12 +17,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /** The switch to partition records, with a process of the last release that has none. New instances run in this process. */
+@Tag("full")
 class PartitionUpgradeTest {
     static final List<String> WITH_RECORDS = List.of("file", "postgresql", "redis");
     private static final int COUNT = Fixture.PARTITIONS;

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,14 @@ class RollingUpgradeTest {
     static Stream<Arguments> releasesAndStores() {
         return Stream.of(Release.values())
                 .flatMap(release -> Storages.of(release).stream().map(store -> Arguments.of(release, store)));
+    }
+
+    static List<String> storesOfTheLatestRelease() {
+        return Storages.of(Release.latest());
+    }
+
+    static Stream<Arguments> olderReleasesAndStores() {
+        return releasesAndStores().filter(pair -> !Release.latest().equals(pair.get()[0]));
     }
 
     /** Format 1 has its own tests for Redis and Kubernetes. */
@@ -103,8 +112,19 @@ class RollingUpgradeTest {
     }
 
     @ParameterizedTest
-    @MethodSource("releasesAndStores")
+    @MethodSource("storesOfTheLatestRelease")
+    void aFrozenLeaderOfTheLatestReleaseIsFenced(String store) throws Exception {
+        freezeAndReplace(Release.latest(), store);
+    }
+
+    @ParameterizedTest
+    @MethodSource("olderReleasesAndStores")
+    @Tag("full")
     void aFrozenOldLeaderIsFenced(Release release, String store) throws Exception {
+        freezeAndReplace(release, store);
+    }
+
+    private void freezeAndReplace(Release release, String store) throws Exception {
         ReleaseProcess old = install(release, store);
         ReleaseProcess current = connect(null);
         migrate(release);
@@ -145,6 +165,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("full")
     void anOldStandbyThatKeepsRunningIsLockedOutOfRedis() throws Exception {
         ReleaseProcess old = install(Release.FORMAT_1, "redis");
         ReleaseProcess current = connect(null);
@@ -178,6 +199,7 @@ class RollingUpgradeTest {
 
     /** That release doesn't recognize a Lease without a holder as released. */
     @Test
+    @Tag("full")
     void format1TakesOverAfterTheTtlInKubernetes() throws Exception {
         ReleaseProcess old = install(Release.FORMAT_1, "kubernetes");
         ReleaseProcess current = connect(null);
@@ -214,6 +236,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("full")
     void aMixedDirectoryContinuesInFormat2AndLocksFormat1Out() throws Exception {
         ReleaseProcess first = install(Release.FORMAT_1, "file");
         ReleaseProcess second = connect(Release.FORMAT_2);

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -241,6 +242,7 @@ class ClaimFaultsTest {
 
     @ParameterizedTest
     @EnumSource(Fault.class)
+    @Tag("slow")
     void aFaultAtAnyStepLeavesALeaseThatCanBeTakenOver(Fault fault) throws Exception {
         for (boolean links : new boolean[] {true, false}) {
             for (int step = 0; step < OPERATIONS; step++) {

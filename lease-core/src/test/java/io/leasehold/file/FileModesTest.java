@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -67,12 +68,14 @@ class FileModesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"000", "077"})
+    @Tag("slow")
     void onlyTheOwnerByDefault(String umask) throws Exception {
         assertThat(use(umask, false)).isEqualTo(allOf(OWNER_DIRECTORY, OWNER_FILE));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"000", "077"})
+    @Tag("slow")
     void theGroupTooWhereItIsAskedFor(String umask) throws Exception {
         assertThat(use(umask, true)).isEqualTo(allOf(GROUP_DIRECTORY, GROUP_FILE));
     }
@@ -86,7 +89,7 @@ class FileModesTest {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux passes the group on by the setgid bit")
     void aDirectoryThatHasLostTheSetgidBitIsReported() throws Exception {
         Files.setAttribute(temporary, "unix:mode", 02770);
         Path path = temporary.resolve("lease");

@@ -13,10 +13,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A process whose user could never lead is refused at startup, with the path and the cause. */
+@Tag("slow")
 class OtherUserTest {
     private static final String OTHER = "65534";
     private static final List<String> AS_OTHER =

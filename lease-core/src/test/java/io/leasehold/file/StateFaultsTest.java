@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +64,7 @@ class StateFaultsTest {
 
     @ParameterizedTest
     @EnumSource(Fault.class)
+    @Tag("slow")
     void noAcknowledgedCommitIsLostByAFaultAtAnyStep(Fault fault) {
         int acknowledgedAll = 0;
         for (boolean links : new boolean[] {true, false}) {

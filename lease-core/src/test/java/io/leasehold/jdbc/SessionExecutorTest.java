@@ -27,10 +27,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A call to a database ends in time even if the driver hangs. */
+@Tag("slow")
 class SessionExecutorTest {
     private static final SessionExecutor.Work<Boolean> STATEMENT = session -> session.execute("select 1");
 

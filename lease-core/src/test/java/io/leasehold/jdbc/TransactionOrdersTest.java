@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * its row and its entry in the state, or neither. It stores neither if it ends after the successor has opened the
  * state.
  */
+@Tag("slow")
 class TransactionOrdersTest {
     private static final Duration LIMIT = Duration.ofSeconds(10);
     private static final HikariDataSource POOL = TestDatabase.H2_MEMORY.pool();

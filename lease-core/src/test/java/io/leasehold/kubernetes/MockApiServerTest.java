@@ -10,8 +10,10 @@ import io.fabric8.kubernetes.client.WatcherException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class MockApiServerTest {
     private static final int WATCHES = 100;
 

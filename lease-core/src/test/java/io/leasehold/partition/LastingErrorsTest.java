@@ -12,11 +12,13 @@ import io.leasehold.s3.S3Stores;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** An error that keeps partitions from beginning fails the check, and the log names it. */
+@Tag("slow")
 class LastingErrorsTest {
     private final LeaseSettings settings = LeaseSettings.builder("feeds")
             .ttl(Duration.ofHours(1))

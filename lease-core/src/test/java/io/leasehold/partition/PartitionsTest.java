@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -175,6 +176,7 @@ class PartitionsTest {
     }
 
     @Test
+    @Tag("slow")
     void workThatGoesOnAfterACloseIsStoppedBeforeItBeginsAgain() {
         Instance instance = new Instance(SHORT).start();
         instance.awaitHeld(COUNT);

@@ -22,11 +22,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A call that hangs blocks only its partition, and is reported. */
 @ExtendWith(QuietLog.class)
+@Tag("slow")
 class StuckWorkTest {
     private static final int STUCK = COUNT - 1;
 

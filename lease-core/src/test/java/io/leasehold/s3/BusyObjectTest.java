@@ -18,11 +18,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A 409 says that another write of the object is still running, and nothing about the condition. */
+@Tag("slow")
 class BusyObjectTest {
     private static final String STATE = "states/orders";
     private static final String LEASE = "leases/orders";

@@ -28,10 +28,12 @@ import java.util.regex.Pattern;
 import org.h2.tools.Server;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two replicas of the built jar with one more profile: one leads, and when it ends the other one does. */
+@Tag("full")
 class StoreProfilesIT {
     private static final Duration LONG = Duration.ofMinutes(4);
     private static final Duration POLL = Duration.ofMillis(100);

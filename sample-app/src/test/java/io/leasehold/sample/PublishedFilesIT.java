@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
+import java.io.IOException;
 import java.lang.module.ModuleFinder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.jar.Attributes;
+import java.util.jar.JarFile;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
@@ -65,6 +69,26 @@ class PublishedFilesIT {
     }
 
     @ParameterizedTest
+    @CsvSource({"lease-core, ''", "lease-core, -contracts", "lease-spring-boot-starter, ''"})
+    void aJarNamesItsVersionAndItsCommit(String module, String classifier) throws Exception {
+        String version = inPom(".", "/project/version").get(0);
+        Path path = Path.of("..", module, "target", module + "-" + version + classifier + ".jar");
+
+        try (JarFile jar = new JarFile(path.toFile())) {
+            Attributes manifest = jar.getManifest().getMainAttributes();
+            assertThat(manifest.getValue("Implementation-Version")).isEqualTo(version);
+            assertThat(manifest.getValue("Git-Commit")).matches(expectedCommit());
+        }
+    }
+
+    /** A pattern. An export has no .git, and a machine may have no git. */
+    private static String expectedCommit() throws IOException {
+        Process git = new ProcessBuilder("sh", "-c", "git --git-dir=../.git rev-parse HEAD").start();
+        String head = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
+        return git.onExit().join().exitValue() == 0 ? head + "(-dirty)?" : "\\p{XDigit}{40}|unknown";
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"lease-core", "lease-spring-boot-starter"})
     void gradleGetsTheDependenciesOfThePom(String module) throws Exception {
         List<String> groups = inPom(module, REQUIRED + "groupId");
@@ -87,7 +111,7 @@ class PublishedFilesIT {
     void gradleOnlyPrefersTheVersionsThatMavenResolves(String module) throws Exception {
         assumeTrue(
                 inPom(".", "/project/properties/spring-boot.version").contains(SpringBootVersion.getVersion()),
-                "A profile has chosen another Spring Boot");
+                "The command line has chosen another Spring Boot");
         List<String> jars = List.of(System.getProperty("java.class.path").split(File.pathSeparator, -1));
 
         assertThat(variants(module).valueStream().flatMap(PublishedFilesIT::dependencies))

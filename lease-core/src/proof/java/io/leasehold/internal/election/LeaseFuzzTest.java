@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Two contenders on real files, whose contents and neighbours are garbled while time is moved by hand. */
 @ExtendWith(QuietLog.class)
 @Tag("search")
+@Tag("full")
 class LeaseFuzzTest {
     @TempDir
     Path temporary;

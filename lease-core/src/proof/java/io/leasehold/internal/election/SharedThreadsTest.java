@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Several leases in one process share their threads, and leave none behind. */
-@Tag("proof")
+@Tag("full")
 class SharedThreadsTest {
 
     @TempDir
@@ -126,7 +126,7 @@ class SharedThreadsTest {
         long before = count(handles);
         cycle(100);
         await().until(() -> threads() <= 0);
-        assumeThat(handles).isDirectory();
+        assumeThat(handles).as("Only Linux lists the open files in /proc").isDirectory();
         await().untilAsserted(() -> assertThat(count(handles)).isLessThanOrEqualTo(before + 5));
     }
 

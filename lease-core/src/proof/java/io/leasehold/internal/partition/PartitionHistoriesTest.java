@@ -12,8 +12,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What {@link HistorySearchTest} does, for longer, and then random histories with more disturbances. */
 @ExtendWith(QuietLog.class)
-@Tag("proof")
 @Tag("search")
+@Tag("full")
 class PartitionHistoriesTest {
     private static final int ROUNDS = Integer.getInteger("leasehold.partitions.rounds", SearchDepth.of(2, 5));
     private static final int DISTURBANCES = Integer.getInteger("leasehold.partitions.disturbances", 2);

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
  * One term and three threads, model-checked: whatever the interleaving, what the threads see is what they could see one after
  * another, of a term whose deadline and end are one state. Time passes by an operation of its own.
  */
-@Tag("proof")
 @Tag("search")
 @Param(name = "seconds", gen = IntGen.class, conf = "1:9")
 public class TermLincheckTest {

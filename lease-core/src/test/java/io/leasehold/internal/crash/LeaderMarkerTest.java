@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When an instance that starts after a crash may lead at once. All machines here are clones, with one boot id. */
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "Needs Linux's device numbers")
 class LeaderMarkerTest {
     private static final Duration TTL = Duration.ofSeconds(30);
     private static final Duration RENEW = Duration.ofSeconds(5);

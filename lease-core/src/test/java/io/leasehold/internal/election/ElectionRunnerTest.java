@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ElectionRunnerTest {
@@ -78,6 +79,7 @@ class ElectionRunnerTest {
     }
 
     @Test
+    @Tag("slow")
     void aWatchThatFailsIsTriedAgain() {
         AtomicInteger attempts = new AtomicInteger();
         store.beforeWatch = () -> {

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -173,6 +174,7 @@ class ErrorsTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aCallThatRunsOutOfMemoryIsMadeUpFor(Place place) {
         int call = 0;
         for (boolean more = true; more; ) {

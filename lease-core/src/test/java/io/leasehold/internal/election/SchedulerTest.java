@@ -20,11 +20,13 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SchedulerTest {
 
     @Test
+    @Tag("slow")
     void aStepForWhichNoThreadIsLeftIsTakenLater() {
         AtomicInteger refusals = new AtomicInteger(2);
         Scheduler threads = new Scheduler(LeaseClock.SYSTEM, Thread::new, task -> {

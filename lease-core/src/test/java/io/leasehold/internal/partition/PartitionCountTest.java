@@ -10,11 +10,13 @@ import io.leasehold.internal.partition.member.MemberState;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** With another number of partitions, one partition means different work, so such instances never work at the same time. */
 @ExtendWith(QuietLog.class)
+@Tag("slow")
 class PartitionCountTest {
 
     @Test

@@ -9,6 +9,7 @@ import io.leasehold.internal.partition.World.Mode;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -128,6 +129,7 @@ class TransferTest {
     }
 
     @Test
+    @Tag("slow")
     void theNextPartitionsStopWhenTheReceiverHasTakenTheLastOnes() {
         for (Mode mode : LAYOUTS) {
             World world = world(400, 1, mode);

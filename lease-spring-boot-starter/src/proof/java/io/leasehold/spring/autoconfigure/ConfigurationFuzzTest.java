@@ -41,6 +41,7 @@ import org.springframework.core.io.support.SpringFactoriesLoader;
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
 @Tag("search")
+@Tag("full")
 class ConfigurationFuzzTest {
     private static final int VALUES_PER_PROPERTY = 3;
 

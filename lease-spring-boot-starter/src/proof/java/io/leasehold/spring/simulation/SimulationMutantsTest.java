@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -16,6 +18,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Shows that the simulation notices when a rule is missing. */
 @Tag("search")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux shows whether all threads are asleep")
+@Tag("full")
 class SimulationMutantsTest {
     private static final int SEEDS = 30;
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -15,8 +16,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A lone application that is killed and started again. Its ttl is an hour, so a takeover proves that it detected the crash. */
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "Crash detection needs Linux's /proc")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("full")
 class RestartTest {
     private static final int RESTARTS = Integer.getInteger("leasehold.restarts", 2);
 

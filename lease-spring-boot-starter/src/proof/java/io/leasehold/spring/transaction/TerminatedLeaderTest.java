@@ -8,12 +8,14 @@ import io.leasehold.spring.support.BootModules;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A leader gets SIGTERM while its jobs run, and a standby is waiting. Both are real processes, on PostgreSQL. */
+@Tag("full")
 class TerminatedLeaderTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

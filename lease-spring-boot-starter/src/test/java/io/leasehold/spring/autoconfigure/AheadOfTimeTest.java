@@ -14,11 +14,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplicationAotProcessor;
 
 /** {@link AheadOfTimeApplication}, with several leases is processed ahead of time, compiled, and run in a process of its own. */
+@Tag("slow")
 class AheadOfTimeTest {
     /** Without Pulsar, whose hints for reflection need a client that is not there, and without what is for development. */
     private static final String CLASS_PATH = Arrays.stream(

@@ -10,6 +10,7 @@ import io.leasehold.state.LeaderState;
 import java.net.URL;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** The ways in which an application can be run. */
+@Tag("slow")
 class EnvironmentsTest {
 
     @TempDir

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ class FailureAnalysisTest {
         "lease.retry-delay, 6s",
         "lease.max-clock-skew, -1s",
     })
+    @Tag("slow")
     void aDurationThatBreaksARuleIsNamedAsItWasWritten(String property, String value, CapturedOutput output) {
         refuse("lease.name=orders", "lease.file.path=" + directory.resolve("lease"), property + "=" + value);
 
@@ -116,6 +118,7 @@ class FailureAnalysisTest {
     }
 
     @Test
+    @Tag("slow")
     void aPathOfAnyDepthIsExplained(CapturedOutput output) {
         String deep = directory + "/x".repeat(20_000);
         refuse("lease.name=orders", "lease.file.path=" + directory.resolve("lease"), "lease.state.path=" + deep);
@@ -191,7 +194,8 @@ class FailureAnalysisTest {
                 "lease.name=orders",
                 "lease.file.path=" + directory.resolve("new"),
                 "lease.state.path=" + directory.resolve("x/../new"));
-        assertThat(output).contains("are one directory, " + directory.resolve("new"));
+        assertThat(output)
+                .contains("are one directory, " + directory.toRealPath().resolve("new"));
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import java.nio.file.Path;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** What the start says about an unsuitable data source. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class JdbcStartupTest {
     private static final String IN_MEMORY = "is H2 in the memory of this process";
 

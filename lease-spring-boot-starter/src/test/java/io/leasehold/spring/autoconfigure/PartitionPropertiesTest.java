@@ -6,12 +6,14 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.spring.support.PartitionedApplication;
 import io.leasehold.spring.support.PartitionedApplication.Work;
 import io.leasehold.spring.support.StarterAutoConfigurations;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
+@Tag("slow")
 class PartitionPropertiesTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())

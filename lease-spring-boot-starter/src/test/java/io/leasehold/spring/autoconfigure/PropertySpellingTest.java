@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A property has the effect that its author meant, or the application is told at startup. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class PropertySpellingTest {
     @TempDir
     Path directory;

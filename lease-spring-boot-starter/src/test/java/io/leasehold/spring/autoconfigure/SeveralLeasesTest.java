@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
@@ -243,6 +244,7 @@ class SeveralLeasesTest {
     }
 
     @Test
+    @Tag("slow")
     void oneLeaseWhoseStoreHangsDoesNotDisturbAnother() {
         CountDownLatch hang = new CountDownLatch(1);
         runner().withPropertyValues("lease.leases.orders.ttl=1h", "lease.leases.invoices.ttl=1h")
@@ -258,6 +260,7 @@ class SeveralLeasesTest {
     }
 
     @Test
+    @Tag("slow")
     void threadsDoNotGrowWithTheNumberOfLeases() {
         String[] leases = IntStream.range(0, 200)
                 .mapToObj(i -> "lease.leases.lease-" + i + ".ttl=1h")

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class SingleInstanceTest {
     }
 
     @Test
+    @Tag("slow")
     void theStateGoesOnWithAndWithoutAnElection() {
         AtomicLong epoch = new AtomicLong();
         commit(elected(), "none", "1", epoch);
@@ -71,6 +73,7 @@ class SingleInstanceTest {
     }
 
     @Test
+    @Tag("slow")
     void anInstanceThatFirstRanAloneCanTakePartInAnElection() {
         AtomicLong epoch = new AtomicLong();
         commit(alone().withPropertyValues(path()), "none", "1", epoch);

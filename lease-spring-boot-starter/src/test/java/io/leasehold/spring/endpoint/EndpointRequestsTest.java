@@ -19,6 +19,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -36,6 +37,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
     "reactive, server.port=0",
     "reactive, management.server.port=0"
 })
+@Tag("slow")
 class EndpointRequestsTest {
     /** That of H2. */
     private static final int STORE_LIMIT = 16 * 1024 * 1024;

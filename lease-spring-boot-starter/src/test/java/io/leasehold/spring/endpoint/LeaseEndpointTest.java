@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +78,7 @@ class LeaseEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void theJsonTellsOfEachInstanceWhetherItIsReadyIfTheyKnowEachOther() throws Exception {
         String[] known = {
             "lease.spread=true", "lease.renew-interval=250ms", "lease.state.store=none", "lease.file.path=" + directory
@@ -98,6 +100,7 @@ class LeaseEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void thePageIsBesideTheJsonOnAnyPortAndPath() throws Exception {
         try (Application leader = leading("management.server.port=0", "management.endpoints.web.base-path=/manage")) {
             HttpResponse<String> page = send(leader, "/manage/lease/ui", HttpRequest.newBuilder());
@@ -113,6 +116,7 @@ class LeaseEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void aReactiveApplicationAnswersTheSame() throws Exception {
         String[] reactive = {
             "spring.main.web-application-type=reactive",
@@ -186,6 +190,7 @@ class LeaseEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void aWrongNameOrTimeIsRefusedWithTheReason() throws Exception {
         try (Application leader = leading(WRITABLE)) {
             HttpResponse<String> unknown = post(leader, "/lease/invoices", "{}");
@@ -240,6 +245,7 @@ class LeaseEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void anImportWinsAgainstAJobThatHasReadTheOldCheckpoint() throws Exception {
         try (Application leader = leading(
                 STATE_WRITABLE,
@@ -283,6 +289,7 @@ class LeaseEndpointTest {
         "reactive, spring.webflux.base-path=/app, /app/actuator",
         "reactive, management.server.port=0, /actuator"
     })
+    @Tag("slow")
     void aQueryParameterIsNoEntry(String type, String property, String prefix) throws Exception {
         try (Application leader = leading(
                 STATE_WRITABLE,

@@ -9,6 +9,7 @@ import io.leasehold.spring.support.PartitionedApplication.Work;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,7 @@ class PartitionEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void anotherInstanceReadsTheCheckpointsAndNamesTheOwner() throws Exception {
         try (PartitionedApplication owner = working("lease.holder-id=host-1", QUICK);
                 PartitionedApplication other =
@@ -78,6 +80,7 @@ class PartitionEndpointTest {
 
     @ParameterizedTest
     @CsvSource({"lease.weight=1, 404, 404", "management.endpoint.leasestate.access=read-only, 200, 405"})
+    @Tag("slow")
     void checkpointsAreNeitherReadNorWrittenUnlessThatIsAllowed(String access, int read, int write) throws Exception {
         try (PartitionedApplication owner = working(WEB, access)) {
             assertThat(owner.get(FIRST).statusCode()).isEqualTo(read);
@@ -89,6 +92,7 @@ class PartitionEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void aWrongPathOrBodyIsRefusedWithTheReason() throws Exception {
         try (PartitionedApplication owner = working(WEB, WRITABLE)) {
             for (String number : List.of("2", "-1", "one", "99999999999")) {
@@ -116,6 +120,7 @@ class PartitionEndpointTest {
     }
 
     @Test
+    @Tag("slow")
     void theJsonShowsTheProblems() throws Exception {
         Work work = new Work();
         work.onBegin = partition -> {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,7 @@ class ActuatorTest {
     private final LeaseStore store = MemoryStores.lease();
 
     @Test
+    @Tag("slow")
     void theLeaderGroupIsUpOnTheHolderAloneAndAStandbyStaysHealthy() throws Exception {
         try (Application holder = leading(LEADER);
                 Application standby = new Application(store, LEADER)) {
@@ -58,6 +60,7 @@ class ActuatorTest {
     }
 
     @Test
+    @Tag("slow")
     void withoutBeingAskedForThereIsNoLeaderGroup() throws Exception {
         try (Application holder = leading()) {
             assertThat(holder.get("/health/leader").statusCode()).isEqualTo(404);
@@ -66,6 +69,7 @@ class ActuatorTest {
     }
 
     @Test
+    @Tag("slow")
     void aLeaderGroupOfTheApplicationsOwnIsLeftAsItIs() throws Exception {
         try (Application standby = standby(LEADER, "management.endpoint.health.group.leader.include=lease")) {
             assertThat(standby.get("/health/leader").statusCode()).isEqualTo(200);
@@ -77,6 +81,7 @@ class ActuatorTest {
 
     /** Otherwise a standby would be out of service there, too. */
     @Test
+    @Tag("slow")
     void aGroupHasTheLeadersHealthOnlyIfItNamesIt() throws Exception {
         String group = "management.endpoint.health.group.";
         try (Application standby = standby(
@@ -89,6 +94,7 @@ class ActuatorTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"liveness", "readiness"})
+    @Tag("slow")
     void theLeaseIsNoPartOfTheProbes(String probe) throws Exception {
         try (Application standby = standby(LEADER, "management.endpoint.health.probes.enabled=true")) {
             assertThat(standby.get("/health/" + probe).statusCode()).isEqualTo(200);
@@ -100,6 +106,7 @@ class ActuatorTest {
     }
 
     @Test
+    @Tag("slow")
     void eachOfSeveralLeasesHasAPathForItsLeader(@TempDir Path directory) throws Exception {
         try (Application application = new Application(
                 store,
@@ -137,6 +144,7 @@ class ActuatorTest {
     }
 
     @Test
+    @Tag("slow")
     void theInfoCanBeDisabled() throws Exception {
         try (Application holder = leading("management.info.lease.enabled=false")) {
             assertThat(holder.get("/info").body()).doesNotContain("orders");

@@ -9,6 +9,7 @@ import io.leasehold.spring.support.PartitionedApplication.Work;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -60,6 +61,7 @@ class PartitionsHealthTest {
         "begin_hangs, 1, UNKNOWN, doesn't go on",
         "begin_hangs, 2, DOWN, restart this instance"
     })
+    @Tag("slow")
     void workThatDoesNotBeginIsDownOnlyIfNoOtherWorkRuns(String kind, int affected, String status, String reason) {
         Runnable trouble = kind.equals("begin_fails") ? PartitionsHealthTest::fail : work::hang;
         work.onBegin = partition -> {
@@ -89,6 +91,7 @@ class PartitionsHealthTest {
     }
 
     @Test
+    @Tag("slow")
     void workThatIsGivenUpIsUnknown() {
         work.onBegin = partition -> partition.giveUp("The feed is closed");
         try (PartitionedApplication application = start()) {
@@ -113,6 +116,7 @@ class PartitionsHealthTest {
     }
 
     @Test
+    @Tag("slow")
     void lostCheckpointsAreDownUntilTheyAreReplaced() {
         JdbcTemplate jdbc = runOnce();
         assertThat(jdbc.update("delete from lease_state where name = 'feeds-partition#1'"))
@@ -130,6 +134,7 @@ class PartitionsHealthTest {
     }
 
     @Test
+    @Tag("slow")
     void aDeletedStateIsDownUntilTheRemedyIsFollowed() throws Exception {
         JdbcTemplate jdbc = runOnce();
         jdbc.update("delete from lease_state");

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,7 @@ import org.springframework.messaging.support.GenericMessage;
 
 /** Which endpoints follow the lease, and what happens to a refused message. The application starts as a standby. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class IntegrationSourcesTest {
     private final LeaseStore store = MemoryStores.lease();
     private final Feed feed = new Feed();

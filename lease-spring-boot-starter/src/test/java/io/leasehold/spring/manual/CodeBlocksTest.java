@@ -11,8 +11,10 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.manual.Page.Block;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -40,6 +42,7 @@ class CodeBlocksTest {
             .filter(path -> path.toString().matches(".*/src/(test|proof)/java/.*"))
             .map(Page::read)
             .toList();
+    private static final Map<String, String> WITHOUT_WHITESPACE = new HashMap<>();
 
     @TempDir
     Path directory;
@@ -179,7 +182,9 @@ class CodeBlocksTest {
     private static Stream<Page> sourcesOf(String block, List<Page> sources) {
         String code = StringUtils.trimAllWhitespace(IMPORT.matcher(block).replaceAll(""));
         return sources.stream()
-                .filter(source -> StringUtils.trimAllWhitespace(source.text()).contains(code))
+                .filter(source -> WITHOUT_WHITESPACE
+                        .computeIfAbsent(source.text(), StringUtils::trimAllWhitespace)
+                        .contains(code))
                 .filter(source -> imports(source.text()).containsAll(imports(block)));
     }
 
@@ -194,7 +199,8 @@ class CodeBlocksTest {
         return name.endsWith("Test")
                 || (visited.add(source.path())
                         && sources.stream()
-                                .filter(other -> reference.matcher(other.text()).find())
+                                .filter(other -> other.text().contains(name)
+                                        && reference.matcher(other.text()).find())
                                 .anyMatch(other -> isUsedByATest(other, sources, visited)));
     }
 

@@ -7,11 +7,13 @@ import io.leasehold.spring.test.TestLease;
 import io.leasehold.spring.test.TestLeaseConfiguration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.jms.core.JmsTemplate;
 
 /** The examples in listeners.md. The broker is Artemis, in this JVM. */
+@Tag("slow")
 class ListenersTest {
     @Test
     void theLeaderBooksARepeatedPaymentOnce() {

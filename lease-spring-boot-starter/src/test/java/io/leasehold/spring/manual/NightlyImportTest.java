@@ -15,6 +15,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 
 /** The recipe for Spring Batch, with a job of three chunks and a JDBC job repository. */
 @NullMarked
+@Tag("slow")
 class NightlyImportTest {
     @AutoClose
     private final JobCluster cluster = new JobCluster();

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ class OrderEventsTest {
     private final OrderEvents events = new OrderEvents(server.uri(), recording.calls::add);
 
     @Test
+    @Tag("slow")
     void everyEventIsStoredOnceAcrossDroppedConnectionsAndHandOvers() {
         ApplicationContextRunner instance = application();
         instance.run(first -> {
@@ -127,6 +129,7 @@ class OrderEventsTest {
     }
 
     @Test
+    @Tag("slow")
     void aStalledConnectionIsReplacedAfterTheSilenceTimeout() {
         ApplicationContextRunner instance = application();
         instance.run(first -> {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PartitionMetricsTest {
@@ -51,6 +52,7 @@ class PartitionMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void aProblemHasASeriesOnlyWhileItLasts() {
         metrics.bindTo(registry);
         assertThat(gauge("lease.partitions.problems")).isZero();

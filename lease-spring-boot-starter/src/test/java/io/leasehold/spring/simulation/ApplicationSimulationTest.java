@@ -8,11 +8,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Every pair of choices, on H2. */
 @Tag("search")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux shows whether all threads are asleep")
 class ApplicationSimulationTest {
     private static final List<Platform> PLATFORMS =
             List.of(Platform.H2, Platform.NO_TRANSACTION, Platform.STATE_ELSEWHERE);

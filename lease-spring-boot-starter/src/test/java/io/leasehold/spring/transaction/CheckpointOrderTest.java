@@ -19,6 +19,7 @@ import javax.sql.DataSource;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -156,6 +157,7 @@ class CheckpointOrderTest {
 
     /** Three scopes within each other, of which none or one rolls back. */
     @Test
+    @Tag("slow")
     void noNestingOfScopesPutsACheckpointAheadOfItsRowsOrDropsIt() {
         withTwoManagers(leader -> {
             SoftAssertions softly = new SoftAssertions();
@@ -206,6 +208,7 @@ class CheckpointOrderTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aCallbackWritesItsCheckpointAfterItsRowsOrThrows(Phase phase) {
         withTwoManagers(leader -> {
             List<@Nullable Scope> scopes = new ArrayList<>(scopes(leader));

@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.WebApplicationType;
@@ -69,6 +70,7 @@ class SalesforceSubscriberTest {
     }
 
     @Test
+    @Tag("slow")
     void aHandOverDuringABacklogLosesAndRepeatsNothing() {
         // On H2, the standby finds the release only when it polls.
         properties.put("lease.renew-interval", "4s");
@@ -109,6 +111,7 @@ class SalesforceSubscriberTest {
     }
 
     @Test
+    @Tag("slow")
     void aKeepAliveMovesThePositionOnlyIfItHasAReplayId() {
         salesforce.publish(1);
         ConfigurableApplicationContext leader = start();
@@ -144,6 +147,7 @@ class SalesforceSubscriberTest {
     }
 
     @Test
+    @Tag("slow")
     void onlyARejectedReplayIdForgetsThePosition() {
         salesforce.publish(1);
         awaitPosition(start(), 1);
@@ -200,6 +204,7 @@ class SalesforceSubscriberTest {
     }
 
     @Test
+    @Tag("slow")
     void anEventThatKeepsFailingCostsOneDeliveryInALaterTermToo() {
         // The release has to succeed, and its timeout is half the renew interval.
         properties.putAll(

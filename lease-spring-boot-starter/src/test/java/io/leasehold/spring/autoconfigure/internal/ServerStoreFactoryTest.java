@@ -14,6 +14,7 @@ import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -75,6 +76,7 @@ class ServerStoreFactoryTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
+    @Tag("slow")
     void aStoreThatWasDownIsCheckedInTheBackground(CapturedOutput output) {
         down.set(true);
         stores.leaseStore(settings);

@@ -32,6 +32,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -68,6 +69,7 @@ class FailingWorkTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aLoneLeaderOffersTheLeaseOnceAndItsJobsGoOn(Fault fault) {
         Instance lone = new Instance(fault);
         AtomicInteger runs = new AtomicInteger();
@@ -89,6 +91,7 @@ class FailingWorkTest {
 
     @ParameterizedTest
     @EnumSource(names = {"SOURCE", "LISTENER"})
+    @Tag("slow")
     void theWorkResumesSoonAfterAnOutage(Fault fault) {
         Instance lone = new Instance(fault);
         pass(OUTAGE);
@@ -130,6 +133,7 @@ class FailingWorkTest {
     }
 
     @Test
+    @Tag("slow")
     void theLeaseIsOfferedAgainAfterThirtyTtls() {
         Instance faulty = new Instance(Fault.SOURCE);
         passUntil(() -> endsOfTerms(faulty).size() == 2, TTL);

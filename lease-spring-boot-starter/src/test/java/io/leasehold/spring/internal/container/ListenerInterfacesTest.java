@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.amqp.core.AcknowledgeMode;
@@ -40,6 +41,7 @@ import software.amazon.awssdk.services.sqs.SqsAsyncClient;
 
 /** A container decides by the types of its listener how to call it and when to acknowledge, so a guard must hide none. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class ListenerInterfacesTest {
 
     @Test

@@ -25,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -285,6 +286,7 @@ class PlannedStopTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void aCloseDoesNotWaitForWorkThatSpringHasGivenUpOn(Work work) {
         working(
                 work,

@@ -17,6 +17,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,7 @@ class StandbyShutdownTest {
 
     @ParameterizedTest
     @MethodSource("stops")
+    @Tag("slow")
     void theClientStopsAfterTheContainer(Consumer<ConfigurableApplicationContext> stop, CapturedOutput output) {
         try (Replica standby = startStandby(context -> {})) {
             CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> stop.accept(standby.context()));
@@ -87,6 +89,7 @@ class StandbyShutdownTest {
     }
 
     @Test
+    @Tag("slow")
     void aContainerThatDoesNotStopIsReportedAfterTheDrainTimeout(CapturedOutput output) {
         startStandby(Replica::shortDrain).close();
 

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +52,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Jobs with {@code catchUp}. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class CatchUpJobTest {
     private final JobCluster cluster = new JobCluster();
 

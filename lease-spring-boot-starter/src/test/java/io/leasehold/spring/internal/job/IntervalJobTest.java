@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +73,7 @@ class IntervalJobTest {
 
     @ParameterizedTest
     @ValueSource(classes = {Rate.class, Delay.class})
+    @Tag("slow")
     void theIntervalContinuesThroughDeploysThatAreMoreFrequent(Class<?> job) {
         cluster.set("interval=45s");
         Instance leader = cluster.lead(after(0), job).runUntil(after(0));
@@ -168,6 +170,7 @@ class IntervalJobTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"lease.state.store=none", "lease.job-records=false", "interval=29s"})
+    @Tag("slow")
     void withoutARecordOnlyTheFirstTermOfAnInstanceBeginsWithARun(String property) {
         cluster.set(property);
         Instance first = cluster.lead(after(0), Rate.class).runUntil(after(0));

@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ import org.springframework.scheduling.support.CronTrigger;
 
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class JobConfigurationTest {
     private final JobCluster cluster = new JobCluster();
 

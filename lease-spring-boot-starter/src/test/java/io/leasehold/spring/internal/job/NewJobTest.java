@@ -11,12 +11,14 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A release adds a job for 02:00, and is a standby while the previous release leads. */
 @NullMarked
+@Tag("slow")
 class NewJobTest {
     @AutoClose
     private final JobCluster cluster = new JobCluster();

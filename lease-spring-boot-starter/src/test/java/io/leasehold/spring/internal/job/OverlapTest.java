@@ -30,6 +30,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -251,6 +252,7 @@ class OverlapTest {
     /** Spring Boot uses this scheduler for virtual threads. */
     @ParameterizedTest
     @ValueSource(classes = {Cron.class, Rate.class})
+    @Tag("slow")
     void aSchedulerWithAThreadForEachCallBeginsNoSecondRun(Class<?> type) {
         cluster.set("cron=* * * * * *", "rate=20ms", "delay=0s");
         cluster.inEachRun(proceed::join);

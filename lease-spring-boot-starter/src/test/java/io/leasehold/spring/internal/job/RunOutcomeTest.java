@@ -20,6 +20,7 @@ import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** The term and the record decide whether a run has completed, not the type of its exception. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class RunOutcomeTest {
 
     @AutoClose

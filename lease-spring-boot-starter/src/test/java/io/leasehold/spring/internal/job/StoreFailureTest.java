@@ -26,6 +26,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** The leader retries a run with {@code catchUp} that the store has failed, and no other run. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class StoreFailureTest {
     @AutoClose
     private final JobCluster cluster = new JobCluster();

@@ -33,6 +33,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -264,6 +265,7 @@ class CallsOnOtherThreadsTest {
     }
 
     @Test
+    @Tag("slow")
     void theReleaseDoesNotWaitForADiscardedCallUntilTheLeaseExpires(CapturedOutput log) {
         application(false)
                 .withPropertyValues("lease.name=orders", "lease.drain-timeout=1s")

@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +88,7 @@ class FirstCallsTest {
     }
 
     @Test
+    @Tag("slow")
     void theApplicationStartsWithAWarningWhileTheStoreHangs(CapturedOutput output) {
         LeaseStore hanging = readingWith(call -> {
             proceed.join();

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
-@Tag("servers")
 class KubernetesStateStoreTest {
     private static MockApiServer api;
 
@@ -54,6 +53,7 @@ class KubernetesStateStoreTest {
     }
 
     @Nested
+    @Tag("slow")
     class Races extends StateStoreRaceContract {
         @Override
         protected StateStore newHandle() {

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("servers")
 class KubernetesLeaseStoreTest {
     private static MockApiServer api;
 
@@ -67,6 +66,7 @@ class KubernetesLeaseStoreTest {
     }
 
     @Nested
+    @Tag("slow")
     class Races extends LeaseStoreRaceContract {
         @Override
         protected LeaseStore newHandle() {
