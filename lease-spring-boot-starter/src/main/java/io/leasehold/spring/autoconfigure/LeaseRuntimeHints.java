@@ -81,7 +81,8 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
         hints.resources()
                 .registerPattern("io/leasehold/jdbc/*.sql")
-                .registerPattern("io/leasehold/spring/endpoint/lease.*");
+                .registerPattern("io/leasehold/spring/endpoint/lease.*")
+                .registerPattern("io/leasehold/spring/internal/container/build.properties");
 
         ReflectionHints reflection = hints.reflection();
         OPTIONAL_TYPES.forEach(name -> reflection.registerTypeIfPresent(loader, name));

@@ -83,8 +83,9 @@ class RuntimeHintsTest {
 
     @Test
     void everyScriptAndEveryFileOfThePageHasAHint() throws IOException {
-        for (String module : List.of("../lease-core", ".")) {
-            Path root = Path.of(module, "src/main/resources");
+        for (String directory :
+                List.of("../lease-core/src/main/resources", "src/main/resources", "src/main/filtered-resources")) {
+            Path root = Path.of(directory);
             // The alerts and the dashboard are for copying. No code loads them.
             assertThat(files(root.resolve("io")))
                     .map(file -> root.relativize(file).toString().replace('\\', '/'))

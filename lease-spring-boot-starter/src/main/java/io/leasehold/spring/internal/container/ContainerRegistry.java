@@ -12,12 +12,10 @@ import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
@@ -35,7 +33,6 @@ import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
-import org.springframework.scheduling.config.ScheduledTaskHolder;
 
 /**
  * Finds the containers of each lease: those that {@code lease.listeners} names, and those of {@link LeaderOnly} listeners. It runs
@@ -191,7 +188,7 @@ public final class ContainerRegistry
         leases.forEach(lease -> lease.group().holdBack());
         leases.forEach(ContainerRegistry::requireHeldBack);
         if (!isRunning()) {
-            logSummary(leases, everywhere);
+            StartupSummary.log(context, leaderOnly, leases, everywhere);
             startPolling(leases);
         }
     }
@@ -271,34 +268,6 @@ public final class ContainerRegistry
                         "'" + container.name() + "' is to follow the lease, but starts by itself.",
                         "Let its isAutoStartup() return false, or take it out of lease.listeners.");
             }
-        }
-    }
-
-    private void logSummary(List<ManagedLease> leases, Set<String> everywhere) {
-        Set<String> others = new TreeSet<>(everywhere);
-        if (context.getBeanNamesForType(ScheduledTaskHolder.class, false, false).length > 0) {
-            others.addAll(leaderOnly.scheduledEverywhere());
-        }
-        List<String> leaderOnlyWork = new ArrayList<>();
-        for (ManagedLease lease : leases) {
-            Set<String> work = new TreeSet<>(leaderOnly.methodsOf(lease.group().admission()));
-            lease.group().containers().forEach(container -> work.add(container.name()));
-            if (!work.isEmpty()) {
-                leaderOnlyWork.add("the leader of " + lease.name() + " runs " + work);
-            }
-        }
-        if (leases.isEmpty()) {
-            LOG.info("Every instance runs everything, and works on its share of the partitions");
-        } else if (leaderOnlyWork.isEmpty()) {
-            LOG.info(
-                    "Nothing follows a lease: every instance runs everything{}. To run something on the leader only,"
-                            + " annotate its method with @LeaderOnly or name its listener container in lease.listeners",
-                    others.isEmpty() ? "" : ", including " + others);
-        } else {
-            LOG.info(
-                    "Only {}{}",
-                    String.join(", only ", leaderOnlyWork),
-                    others.isEmpty() ? "" : "; every instance runs " + others);
         }
     }
 }
