@@ -3,28 +3,42 @@ on:
   push:
     branches: [main]
   pull_request:
+  # These two run everything, and the others run the gate.
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
+# A push cancels the superseded run of the gate, but not a full run.
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     # .ci/run installs packages, hides tools by mounts, and mounts a file system that fails: it has to be root and privileged.
+    # Without --init, nothing would reap the processes that the tests orphan.
     container:
       image: debian:12
-      options: --privileged
+      options: --privileged --init
+    env:
+      LANG: C.UTF-8
     steps:
-      # The earlier releases are built from the history, which the checkout fetches only if git is installed.
+      # The earlier releases are built from the history, which the checkout fetches only if git is installed. gcloud needs Python.
       - run: |
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends ca-certificates git
+          apt-get install -y -qq --no-install-recommends ca-certificates git python3
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
-      # Debian 12 has no Java 25 and no micromamba; .ci/run installs everything else.
+      # In a container job, the cache is below $HOME, which isn't the home directory that Java finds.
+      - run: echo "MAVEN_REPOSITORY=$HOME/.m2/repository" >>"$GITHUB_ENV"
+      # Debian 12 has no Java 25, no micromamba and no Pub/Sub emulator; .ci/run installs everything else.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -33,4 +47,18 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
+      - uses: google-github-actions/setup-gcloud@v2
+        with:
+          version: 528.0.0
+          install_components: pubsub-emulator
+      - name: Require the emulator, because its tests are skipped without it
+        run: ls "$(dirname "$(realpath "$(command -v gcloud)")")"/../platform/pubsub-emulator/lib/*.jar
+      - run: .ci/run ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'full' || '' }}
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: test-reports
+          path: |
+            */target/*-reports
+            */target/site/jacoco
+          if-no-files-found: ignore
