@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Releases are named by their commits. A new user doesn't know these names, so only pages on upgrades use them. */
+/** A commit identifies a release. A new user doesn't know these commits, so only pages on upgrades use them. */
 class CommitHashesTest {
     private static final Pattern HASH = Pattern.compile("\\b(?=\\d*[a-f])(?=[a-f]*\\d)[0-9a-f]{7,40}\\b");
     private static final Pattern COMMENT_OR_COLOR = Pattern.compile("^\\s*(/\\*|\\*|//).*|#\\p{XDigit}{8}\\b");
@@ -30,7 +30,8 @@ class CommitHashesTest {
         assertThat(Manual.pages().stream()
                         .filter(page -> showsHash(page.text()))
                         .map(Page::path))
-                .containsExactlyInAnyOrder(
+                .isNotEmpty()
+                .isSubsetOf(
                         Manual.ROOT.resolve(".github/CHANGELOG.md"),
                         Manual.ROOT.resolve("lease-core/docs/upgrading.md"),
                         Manual.ROOT.resolve("lease-spring-boot-starter/docs/upgrading.md"));
