@@ -14,6 +14,7 @@ spring:
   datasource:
     url: jdbc:h2:tcp://127.0.0.1:${sample.database-port}/mem:sample;DB_CLOSE_DELAY=-1;MODE=PostgreSQL
     hikari:
+      exception-override-class-name: io.leasehold.sample.app.ClosedSessions
       connection-timeout: 2000
   sql:
     init:
