@@ -64,9 +64,9 @@ class SalesforceSubscriberTest {
         assertThat(jdbc.sql("select * from salesforce_events where event_id = 'event 2'")
                         .query()
                         .singleRow())
-                .containsEntry("replay_id", position(2))
-                .containsEntry("schema_id", "schema 1")
-                .containsEntry("payload", salesforce.payload(2));
+                .containsEntry("REPLAY_ID", position(2))
+                .containsEntry("SCHEMA_ID", "schema 1")
+                .containsEntry("PAYLOAD", salesforce.payload(2));
     }
 
     @Test
