@@ -96,6 +96,17 @@ public class ListenerContainer {
         return null;
     }
 
+    /**
+     * Whether a running container has lost its source, and is trying to reach it again by itself. The leader polls this
+     * method. If it stays true for a ttl, the container counts as failed, and the leader offers the lease to other
+     * instances. The container isn't stopped for that.
+     *
+     * @return false if the container is connected, or if that isn't known
+     */
+    protected boolean isDisconnected() {
+        return false;
+    }
+
     /** Starts the container. After an exception it is stopped and started again. */
     protected void start() {
         lifecycle.start();
@@ -272,6 +283,11 @@ public class ListenerContainer {
         @Override
         public @Nullable String failure() {
             return container.failure();
+        }
+
+        @Override
+        public boolean isDisconnected() {
+            return container.isDisconnected();
         }
 
         @Override

@@ -25,6 +25,8 @@ public interface ContainerAdapter {
     @Nullable
     String failure();
 
+    boolean isDisconnected();
+
     void start();
 
     void stop(Runnable whenStopped);

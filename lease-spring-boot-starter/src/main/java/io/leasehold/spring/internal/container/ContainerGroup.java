@@ -78,8 +78,8 @@ public final class ContainerGroup implements MessageGate.Group {
         return new ListenersStatus(
                 progress.stage(),
                 progress.since(),
-                names(ManagedContainer::isRunning),
-                names(container -> !container.isRunning()),
+                names(ManagedContainer::consumes),
+                names(container -> !container.consumes()),
                 admission.runningCalls()
                         + containers.values().stream()
                                 .mapToInt(ManagedContainer::inFlight)

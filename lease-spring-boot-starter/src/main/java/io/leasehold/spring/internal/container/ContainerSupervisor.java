@@ -35,6 +35,10 @@ final class ContainerSupervisor {
         /** The start probably never returns. */
         HANGING,
         RUNNING,
+        /** Running without a connection to its source, for less than a ttl. */
+        CONNECTING,
+        /** Running without a connection for a ttl or more, which counts as a failure. */
+        DISCONNECTED,
         /** Seen stopped once. The next poll shows whether it was a lasting stop, a restart, or a failure that is reported late. */
         STOP_SEEN,
         /** Stopped by the application, or registered during the term and not started yet. */
@@ -173,11 +177,25 @@ final class ContainerSupervisor {
             failed(failure, null);
         } else if (!container.isRunning()) {
             stopped();
+        } else if (container.isDisconnected()) {
+            disconnected();
+        } else if (state == State.DISCONNECTED) {
+            runs();
         } else if (state != State.RUNNING) {
             enter(State.RUNNING);
         } else if (hasLasted(1)) {
             streak.reset();
             loggedCause = null;
+        }
+    }
+
+    /** The container isn't stopped, because it reconnects by itself, as it does without a lease. */
+    private void disconnected() {
+        if (state == State.CONNECTING && hasLasted(1)) {
+            enter(State.DISCONNECTED);
+            report(streak.disconnected(subject()), "no connection", null);
+        } else if (state != State.CONNECTING && state != State.DISCONNECTED) {
+            enter(State.CONNECTING);
         }
     }
 
@@ -204,7 +222,7 @@ final class ContainerSupervisor {
         if (container.awaitsConsumers()) {
             return;
         }
-        if (state == State.RUNNING) {
+        if (state != State.STOP_SEEN && state != State.STOPPED) {
             enter(State.STOP_SEEN);
         } else if (state == State.STOP_SEEN) {
             enter(State.STOPPED);

@@ -58,6 +58,15 @@ final class ManagedContainer {
         return container.failure();
     }
 
+    boolean isDisconnected() {
+        return container.isDisconnected();
+    }
+
+    /** Whether it runs, and doesn't count as failed for lack of a connection. */
+    boolean consumes() {
+        return isRunning() && !streak.isDisconnected();
+    }
+
     /** Empty unless the container is a stream, which reconnects by itself. */
     Stream<StreamLifecycle> stream() {
         return container.lifecycle() instanceof StreamLifecycle stream ? Stream.of(stream) : Stream.empty();
