@@ -74,7 +74,8 @@ public interface LeaderStream {
          * <p>An exception is rethrown and ends this reading, even if the caller catches it. The next reading begins at
          * the last committed position, so the event isn't skipped.
          *
-         * @param position where to continue after this work; any text, which is never interpreted
+         * @param position where to continue after this work; any text, which is never interpreted. After a failure,
+         *     its first line is logged
          * @param work the event's work
          * @throws CancellationException if this reading has ended; the work hasn't run
          * @throws IllegalStateException if this thread is already in a transaction or an event

@@ -50,6 +50,7 @@ class OrderEvents implements LeaderStream {
 
     private void handle(Reading reading, String id, String order) {
         // The first event can't be requested again, so the position keeps it until it is handled.
+        // It follows a line break, because the log shows a position's first line.
         if (reading.position().orElse("").isEmpty() && !id.isEmpty()) reading.keepAlive(id + "\n" + order);
         reading.handle(id, () -> orders.process(order));
     }

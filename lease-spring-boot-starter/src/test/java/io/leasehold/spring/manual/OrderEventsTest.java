@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,10 +23,13 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 
 /** The recipe for server-sent events. The timeout has its own thread, because an interrupt doesn't end {@code accept}. */
@@ -101,6 +105,40 @@ class OrderEventsTest {
                     }
                     acceptAfter(3).close();
                     assertThat(recording.calls).containsExactly("order\n1", "order 2", "order 3");
+                });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void anOperatorSkipsAFirstEventWithThePositionFromALogWithoutItsContents(CapturedOutput log) {
+        StoredOrders.instances()
+                .withBean(
+                        "failing",
+                        OrderService.class,
+                        () -> order -> {
+                            if (order.contains("confidential")) {
+                                throw new IllegalStateException("The event has failed");
+                            }
+                            recording.calls.add(order);
+                        },
+                        definition -> definition.setPrimary(true))
+                .withPropertyValues("orders.feed=" + server.uri())
+                .withBean("orderEvents", OrderEvents.class)
+                .run(leader -> {
+                    try (Client first = server.accept()) {
+                        first.answerInChunks().send("id: 1\ndata: confidential\n\n" + event(2));
+                        await().until(() -> log.toString().contains("attempt 2"));
+                    }
+                    assertThat(log).contains("The failed event or batch has the position \"1\"");
+
+                    leader.getBean(LeaderLease.class).replaceState(Map.of("stream.orderEvents", "1"));
+
+                    try (Client again = acceptAfter(1)) {
+                        again.answer(200, EVENT_STREAM).send(event(2));
+                    }
+                    acceptAfter(2).close();
+                    assertThat(recording.calls).containsExactly("order 2");
+                    assertThat(log).doesNotContain("confidential");
                 });
     }
 

@@ -54,6 +54,7 @@ final class StreamReading implements LeaderStream.Reading {
     private volatile boolean answered;
     private volatile boolean moved;
     private volatile boolean workBegun;
+    private volatile String eventPosition = "";
     private volatile @Nullable Ending ending;
 
     /** @param onEnd called once, and must not block */
@@ -130,6 +131,7 @@ final class StreamReading implements LeaderStream.Reading {
     void commit(String position, Runnable work) {
         Objects.requireNonNull(position, "The event has no position");
         requireOpen();
+        eventPosition = position;
         boolean moves = !position().equals(Optional.of(position));
         Runnable marked = () -> {
             workBegun = true;
@@ -271,6 +273,11 @@ final class StreamReading implements LeaderStream.Reading {
     /** Whether the work of an event has begun, and hasn't committed. False if its transaction couldn't begin. */
     boolean hasBegunWork() {
         return workBegun;
+    }
+
+    /** The position that the latest event or batch has committed, or would have. */
+    String eventPosition() {
+        return eventPosition;
     }
 
     /** Whether an event has moved the position. A source may repeat a greeting on each connection, which is no progress. */

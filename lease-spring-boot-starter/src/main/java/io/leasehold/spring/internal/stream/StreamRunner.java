@@ -12,6 +12,7 @@ import io.leasehold.spring.internal.stream.StreamReading.Ending;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -143,11 +144,14 @@ final class StreamRunner {
         poll();
     }
 
-    private void rememberPosition() {
+    private Optional<String> rememberPosition() {
         try {
-            failures.pausesAt(owner.state().get(bean.key));
+            Optional<String> position = owner.state().get(bean.key);
+            failures.pausesAt(position);
+            return position;
         } catch (NotHolderException termEnded) {
             LOG.debug("{}: the position can't be read after the term", description, termEnded);
+            return Optional.empty();
         }
     }
 
@@ -161,7 +165,7 @@ final class StreamRunner {
         reading = null;
         finishing = false;
         resetIfRecovered(ended);
-        rememberPosition();
+        Optional<String> committed = rememberPosition();
         bean.reconnects.increment();
         Throwable cause = ending.cause();
         if (cause == null && ended.hasAnswered()) {
@@ -177,7 +181,14 @@ final class StreamRunner {
                 && ended.hasBegunWork()
                 && !EventBatch.isOfLease(cause);
         String failure = streak.failed(description, ofEvent ? Kind.EVENT : Kind.CONNECTION, describe(ending));
-        LOG.warn("{}; reconnecting in {}", failure, LeaseClock.seconds(streak.pauseLeftNs()), cause);
+        // Only the log names positions. The failure also appears in health details.
+        LOG.warn(
+                "{}; reconnecting in {}{}{}",
+                failure,
+                LeaseClock.seconds(streak.pauseLeftNs()),
+                committed.map(at -> ". The committed position is " + Positions.quote(at)).orElse(""),
+                ofEvent ? ". The failed event or batch has the position " + Positions.quote(ended.eventPosition()) : "",
+                cause);
         return streak.hasFinishedARound() ? failure : null;
     }
 

@@ -308,6 +308,63 @@ class StreamRunnerTest {
     }
 
     @Test
+    void theWarningNamesThePositionOfAFailedEventButTheStatusDoesNot(CapturedOutput log) throws Exception {
+        state.commit("stream.orders", "41");
+        Running stream = start(blocking);
+
+        stream.failEvent(connection());
+
+        assertThat(log)
+                .contains("; reconnecting in 1.0 s. The committed position is \"41\"."
+                        + " The failed event or batch has the position \"poison\"");
+        assertThat(stream.status().failure()).doesNotContain("41", "poison");
+    }
+
+    @Test
+    void theWarningNamesThePartitionAndTheEventThatFailsWithinAList(CapturedOutput log) throws Exception {
+        StreamBean bean = bean(blocking);
+        Running stream = new Running(bean, bean.start(new StreamOwner(state, 17, ending::get, Runnable::run, givenUp::add)));
+        started.add(stream);
+        Reading reading = connection().reading;
+
+        stream.awaitEnd(() -> assertThatThrownBy(() -> reading.handle(
+                        List.of(1, 0, 2), event -> "p" + event, event -> assertThat(1 / event).isNotNegative(), (event, e) -> fail()))
+                .isInstanceOf(ArithmeticException.class));
+
+        assertThat(log.toString().lines())
+                .anyMatch(line -> line.contains("stream orders, partition 17 failed")
+                        && line.endsWith("is \"p1\". The failed event or batch has the position \"p0\""));
+    }
+
+    @Test
+    void aFailureOfTheSourceOrTheStoreBlamesNoEvent(CapturedOutput log) throws Exception {
+        Running stream = start(blocking);
+        Connection first = connection();
+        first.reading.handle("1", () -> {});
+        stream.drop(first);
+        stream.advance(RETRY);
+        Reading reading = connection().reading;
+
+        stream.awaitEnd(() -> assertThatThrownBy(() -> reading.handle("2", () -> {
+                    throw new StateStoreException("The store is down", new IOException());
+                }))
+                .isInstanceOf(StateStoreException.class));
+
+        assertThat(log).contains("The committed position is \"1\"").doesNotContain("The failed event");
+    }
+
+    @Test
+    void aPositionInTheLogIsOneBoundedLine() {
+        for (String lineBreak : List.of("\n", "\r", "\r\n", "\u000b", "\f", "\u0085", "\u2028", "\u2029")) {
+            assertThat(Positions.quote("7" + lineBreak + "secret")).isEqualTo("\"7\" (shortened)");
+        }
+        assertThat(Positions.quote("x".repeat(1000))).isEqualTo('"' + "x".repeat(1000) + '"');
+        assertThat(Positions.quote("x".repeat(1001))).isEqualTo('"' + "x".repeat(1000) + "\" (shortened)");
+        assertThat(Positions.quote("{\"a\": \"\\é\t\"}")).isEqualTo("\"{\\\"a\\\": \\\"\\\\é\\u0009\\\"}\"");
+        assertThat(Positions.quote("")).isEqualTo("\"\"");
+    }
+
+    @Test
     void aReadThatReturnsHasFailedOnlyIfTheSourceSentNothing() throws Exception {
         Running stream = start(blocking);
         Connection answered = connection();
@@ -547,9 +604,13 @@ class StreamRunnerTest {
     }
 
     private Running start(LeaderStream stream, Consumer<Runnable> admit) {
+        return start(bean(stream), admit);
+    }
+
+    private StreamBean bean(LeaderStream stream) {
         LeaseSettings settings =
                 LeaseSettings.builder("feed").ttl(TTL).retryDelay(RETRY).build();
-        StreamBean bean = new StreamBean(
+        return new StreamBean(
                 "orders",
                 stream,
                 new StreamLease(settings, null, List.of(), 3, SILENCE),
@@ -563,7 +624,6 @@ class StreamRunnerTest {
                             Workers.SHARED.execute(task);
                         }),
                         Workers.daemons("test")));
-        return start(bean, admit);
     }
 
     private Running start(StreamBean bean, Consumer<Runnable> admit) {
