@@ -13,6 +13,7 @@ import io.leasehold.internal.state.FencedState;
 import io.leasehold.internal.telemetry.LeaseCounters;
 import io.leasehold.internal.telemetry.Observers;
 import io.leasehold.internal.telemetry.Telemetry;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -293,7 +294,8 @@ public final class LeaderLease implements AutoCloseable {
      * @throws IllegalStateException if the lease has no state store
      */
     public void replaceState(Map<String, String> entries) {
-        ((FencedState) requireCurrent().state()).replace(entries);
+        Lease lease = requireCurrent();
+        Terms.of(lease).runReplacement(() -> ((FencedState) lease.state()).replace(entries));
     }
 
     /** {@return a snapshot of the election} Needs no I/O. */

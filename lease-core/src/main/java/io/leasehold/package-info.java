@@ -48,7 +48,8 @@
  * hangs. The listeners are stopped one drain timeout earlier, at the <em>drain point</em>.
  *
  * <p>The lease is released only after the listeners have returned. The leader keeps renewing while it waits for them, at most for
- * the step-down timeout. The lease then expires.
+ * the step-down timeout. If a store has forced the stop, such as by an outage, the limit is the drain timeout. The lease then
+ * expires.
  *
  * <h2>Unverified renewals</h2>
  *

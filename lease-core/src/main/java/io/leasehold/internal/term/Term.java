@@ -49,6 +49,7 @@ public final class Term implements StateOwner {
     private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Duration drainLimit;
+    private volatile boolean replacing;
     private volatile @Nullable SurrenderReason offeredFor;
     private volatile @Nullable Moment offersPaused;
 
@@ -184,13 +185,40 @@ public final class Term implements StateOwner {
         return offeredFor != null && offeredFor == reason();
     }
 
-    /** Sets for how long the lease is renewed while the work stops, counted from the surrender. It is the step-down timeout at first. */
+    /** Runs a replacement of the state. It drains the term with the same reason as an edit does, but it is planned. */
+    public void runReplacement(Runnable replacement) {
+        if (!isSurrendering()) {
+            replacing = true;
+        }
+        try {
+            replacement.run();
+        } finally {
+            if (!isSurrendering()) {
+                replacing = false;
+            }
+        }
+    }
+
+    /** Sets the limit of a planned stop. It is the step-down timeout at first. */
     public void limitDrain(Duration limit) {
         drainLimit = limit;
     }
 
+    /** For how long the lease is renewed while the work stops, counted from the surrender. */
     public Duration drainLimit() {
-        return drainLimit;
+        Duration planned = drainLimit;
+        return wasForcedByAStore() && planned.compareTo(settings.drainTimeout()) > 0
+                ? settings.drainTimeout()
+                : planned;
+    }
+
+    /** The work may then hang in a connection to the same server, while another instance could do it. */
+    private boolean wasForcedByAStore() {
+        SurrenderReason reason = reason();
+        return reason == SurrenderReason.UNCONFIRMED
+                || reason == SurrenderReason.COMMIT_UNKNOWN
+                || (reason == SurrenderReason.STATE_CHANGED && !replacing)
+                || (reason == SurrenderReason.STATE_UNAVAILABLE && !wasOffered());
     }
 
     /** Completes when the term leaves the stage HELD. Only to be waited for, because the timer may be the thread that completes it. */
@@ -243,9 +271,9 @@ public final class Term implements StateOwner {
         return surrenderedFor(settings.drainTimeout());
     }
 
-    /** Whether the renewals have ended, even if the work is still running. See {@link #limitDrain}. */
+    /** Whether the renewals have ended, even if the work is still running. See {@link #drainLimit()}. */
     public boolean drainLimitPassed() {
-        return surrenderedFor(drainLimit);
+        return surrenderedFor(drainLimit());
     }
 
     private boolean surrenderedFor(Duration time) {

@@ -141,9 +141,67 @@ class DrainTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"STEPPED_DOWN", "CLOSED", "UNCONFIRMED", "STATE_CHANGED", "LISTENER_FAILED"})
+    @EnumSource(names = {"UNCONFIRMED", "COMMIT_UNKNOWN", "STATE_CHANGED", "STATE_UNAVAILABLE"})
+    void aStopThatAStoreForcesIsRenewedForOnlyTheDrainTimeout(SurrenderReason reason) {
+        holder.term().drain(reason);
+        // A shutdown lengthens the limit.
+        holder.term().limitDrain(STEP_DOWN.multipliedBy(3));
+        holder.pass(RENEW.plus(VALID).minus(MILLI));
+        assertThat(holder.isHeld()).isTrue();
+        holder.pass(MILLI);
+        assertThat(holder.isHeld()).isFalse();
+        assertThat(isReleased()).isFalse();
+    }
+
+    @Test
+    void workThatHangsAfterAnOutageDoesNotKeepAStandbyWaiting() {
+        Contender standby = new Contender("standby", holder.term().settings(), directory.store(), null, clock);
+        storeFails();
+        holder.pass(DRAIN_POINT);
+        holder.store.readsFail = false;
+        holder.pass(DRAIN);
+        assertThat(holder.status().sinceConfirmed()).isLessThan(DRAIN);
+        standby.settle();
+        holder.pass(TTL);
+        standby.settle();
+        assertThat(standby.isHeld()).isTrue();
+        assertThat(holder.isHeld()).isFalse();
+    }
+
+    @Test
+    void anOfferWaitsForLongWork() {
+        holder.term().offer();
+        assertKeepsTheLeaseUntilTheWorkHasStopped();
+    }
+
+    @Test
+    void anOfferAfterFailedCommitsWaitsForLongWork() {
+        holder.term().commitsKeepFailing();
+        assertKeepsTheLeaseUntilTheWorkHasStopped();
+    }
+
+    @Test
+    void aReplacementOfTheStateWaitsForLongWork() {
+        holder.term().runReplacement(() -> holder.term().drain(SurrenderReason.STATE_CHANGED));
+        assertKeepsTheLeaseUntilTheWorkHasStopped();
+    }
+
+    @Test
+    void aReplacementThatWasRefusedDoesNotLengthenALaterStop() {
+        holder.term().runReplacement(() -> {});
+        holder.term().drain(SurrenderReason.STATE_CHANGED);
+        holder.term().runReplacement(() -> holder.pass(DRAIN.plus(VALID)));
+        assertThat(holder.isHeld()).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STEPPED_DOWN", "CLOSED", "LISTENER_FAILED"})
     void workThatOutlastsTheTtlKeepsTheLeaseUntilItHasStopped(SurrenderReason reason) {
         holder.term().drain(reason);
+        assertKeepsTheLeaseUntilTheWorkHasStopped();
+    }
+
+    private void assertKeepsTheLeaseUntilTheWorkHasStopped() {
         holder.pass(STEP_DOWN.minus(MILLI));
         assertThat(holder.isHeld()).isTrue();
         deliver();
