@@ -2,6 +2,7 @@ package io.leasehold.partition;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.election.Scheduler;
 import io.leasehold.internal.partition.MemberElections;
 import io.leasehold.internal.partition.Overview;
@@ -111,16 +112,15 @@ public final class Partitions implements AutoCloseable {
     private final Function<LeaseSettings, Stores> stores;
     private final Handler handler;
     private final ForEach forEach = new ForEach();
-    private Scheduler scheduler = Scheduler.SHARED;
+    private volatile Scheduler scheduler = Scheduler.SHARED;
     private Consumer<LeaderLease> preparation = lease -> {};
     private Transactions transactions = Transactions.NONE;
     private boolean logsOwnership = true;
     private boolean wantsRecords = true;
-    private Duration stuckAfter = Duration.ofMinutes(1);
     private boolean started;
     private volatile @Nullable Poller poller;
     private volatile MemberElections elections = new MemberElections(0);
-    private final PartitionWiring wiring = new PartitionWiring(() -> elections.terms());
+    private final PartitionWiring wiring;
 
     /**
      * Creates the partitions. {@link #start()} makes this instance take part.
@@ -141,6 +141,9 @@ public final class Partitions implements AutoCloseable {
         this.weight = weight;
         this.stores = stores;
         this.handler = handler;
+        this.wiring = new PartitionWiring(
+                () -> elections.terms(),
+                new RunningCalls(settings.name(), () -> scheduler.clock().nanoTime()));
     }
 
     private static void requireBetween(String setting, int value, int most) {
@@ -218,21 +221,14 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Sets how long a call of the handler or an action of {@link #forEach} may take before it is one of the {@link #problems()},
-     * from the next start on. The call is not interrupted.
+     * Sets how long a call of the handler or an action of {@link #forEach} may take before it is one of the {@link #problems()}.
+     * Each commit of an action restarts its time. The call is not interrupted.
      *
      * @param time from 1 ms to 365 days; by default one minute
      * @throws LeaseConfigurationException if the time is out of that range
      */
     public synchronized void reportStuckAfter(Duration time) {
-        if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(365)) > 0) {
-            throw LeaseConfigurationException.ofSetting(
-                    "stuck-after",
-                    time.toString(),
-                    "it must be between 1 ms and 365 days",
-                    "Choose a time in that range.");
-        }
-        stuckAfter = time;
+        wiring.calls().setLimit(time);
     }
 
     /**
@@ -303,7 +299,7 @@ public final class Partitions implements AutoCloseable {
                 wantsRecords,
                 settings.renewInterval().toNanos(),
                 settings.ttl().toNanos(),
-                stuckAfter.toNanos(),
+                wiring.calls(),
                 handler,
                 transactions,
                 scheduler.workers(),

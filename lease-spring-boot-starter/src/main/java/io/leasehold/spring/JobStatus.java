@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param nextRun when the scheduler calls the job next; null if it doesn't
  * @param running whether the job is running now
  * @param overdue for how long a run has been due without completing; zero while a run is within its interval. A run
- *     with a fixed delay may take an hour longer, or twice as long as the longest successful run on this instance if
- *     that is more
+ *     may take {@link LeaderOnly#stuckAfter()} longer. Without that limit, a run with a fixed delay may take an hour
+ *     longer, or twice as long as the longest recent run on this instance if that is more
  * @param successes the runs that haven't failed
  * @param failures the runs that have thrown an exception or were rolled back
  * @param missed how often the leader has found a scheduled time without a completed run, and hasn't caught it up

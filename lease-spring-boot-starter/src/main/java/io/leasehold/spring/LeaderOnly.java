@@ -78,4 +78,15 @@ public @interface LeaderOnly {
      * @return true if the method is safe to run concurrently, which it isn't if it continues from a checkpoint
      */
     boolean allowOverlap() default false;
+
+    /**
+     * How long a call of this method may go without finishing or committing, such as {@code 2h} or {@code
+     * ${import.limit}}. After that time it is logged with its stack, and counts in the gauge {@code
+     * lease.calls.hanging}. It is never interrupted. Listeners and streams use the property {@code lease.stuck-after}
+     * instead.
+     *
+     * @return from {@code 1s} to {@code 366d}; empty for {@code lease.stuck-after}, or for a job twice the time of its
+     *     longest recent run if that is more
+     */
+    String stuckAfter() default "";
 }

@@ -230,8 +230,7 @@ public class ListenerContainer {
      * @return a future that completes once the message is no longer counted
      */
     public final CompletableFuture<Void> awaitAsWell(CompletableFuture<Void> handled) {
-        gate.messages().begin();
-        return handled.whenComplete((done, failure) -> gate.messages().end());
+        return gate.awaitAsWell(handled);
     }
 
     /**

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 /** Logs each change between two polls once, with one line for all partitions that it affects. Used by one thread. */
 final class PartitionLog {
     private static final int MOST_NAMED = 100;
+    private static final Set<Kind> HANGS = Set.of(Kind.BEGIN_HANGS, Kind.ACTION_HANGS, Kind.END_HANGS);
     private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     private final Setup setup;
@@ -38,6 +39,7 @@ final class PartitionLog {
     void update(Rebalancer rebalancer) {
         logHeld(rebalancer.held().stream().map(Partition::number).toList());
         logProblems(rebalancer.problems());
+        setup.calls().warnOfHanging();
         logOverview(rebalancer.overview());
     }
 
@@ -68,7 +70,8 @@ final class PartitionLog {
                     .filter(problem -> !known.contains(problem.partition()))
                     .toList();
             if (!added.isEmpty()) {
-                LOG.warn("{}, {}: {}", setup.name(), name(added), added.get(0).description());
+                Throwable stack = HANGS.contains(kind) ? setup.calls().takeStack() : null;
+                LOG.warn("{}, {}: {}", setup.name(), name(added), added.get(0).description(), stack);
             }
             problems.put(kind, ofKind.stream().map(PartitionProblem::partition).collect(Collectors.toSet()));
         }

@@ -1,6 +1,7 @@
 package io.leasehold.internal.partition;
 
 import io.leasehold.internal.Accessor;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.term.Term;
 import io.leasehold.partition.Partitions;
 import java.util.function.Supplier;
@@ -11,11 +12,13 @@ public final class PartitionWiring {
     public static final Accessor<PartitionWiring> ACCESSOR = new Accessor<>();
 
     private final Supplier<Stream<Term>> terms;
+    private final RunningCalls calls;
     private volatile Supplier<String> note = () -> "";
     private volatile boolean isHint;
 
-    public PartitionWiring(Supplier<Stream<Term>> terms) {
+    public PartitionWiring(Supplier<Stream<Term>> terms, RunningCalls calls) {
         this.terms = terms;
+        this.calls = calls;
     }
 
     public static PartitionWiring of(Partitions partitions) {
@@ -25,6 +28,10 @@ public final class PartitionWiring {
     /** The current terms of this instance's member leases. */
     public Stream<Term> terms() {
         return terms.get();
+    }
+
+    public RunningCalls calls() {
+        return calls;
     }
 
     /** Sets this instance's entry in {@link Partitions#notes()}. Each poll calls the supplier, and stores a changed text. */

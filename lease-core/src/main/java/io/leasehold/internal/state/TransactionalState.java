@@ -1,5 +1,6 @@
 package io.leasehold.internal.state;
 
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.Transactions;
@@ -74,6 +75,7 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
         boolean buffered = !change.isEmpty() && transactions.join(this, change.entries(), change.removals());
         if (!buffered) {
             commitAlone(change.entries(), change.removals());
+            RunningCalls.markProgress();
         }
     }
 

@@ -1,6 +1,7 @@
 package io.leasehold.internal.partition;
 
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.partition.member.MemberLease;
 import io.leasehold.internal.partition.member.MemberLease.Heartbeat;
 import io.leasehold.internal.partition.member.MemberState;
@@ -13,6 +14,7 @@ import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,6 +64,8 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     SimulatedInstance(World world, String id, int weight, boolean isOld) {
         this.world = world;
         this.isOld = isOld;
+        RunningCalls calls = new RunningCalls("test", () -> world.nowNs);
+        calls.setLimit(Duration.ofNanos(World.TTL * World.ROUND_NS));
         Setup setup = new Setup(
                 "test",
                 world.partitions,
@@ -69,7 +73,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
                 world.wantsRecords,
                 World.INTERVAL * World.ROUND_NS,
                 World.TTL * World.ROUND_NS,
-                World.TTL * World.ROUND_NS,
+                calls,
                 this,
                 this,
                 this::execute,

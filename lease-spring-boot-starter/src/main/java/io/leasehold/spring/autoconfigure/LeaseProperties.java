@@ -23,6 +23,8 @@ import org.springframework.boot.convert.DurationUnit;
  *
  * @param enabled Whether the starter is active. If false, the application has no lease and every instance runs
  *     everything.
+ * @param candidate Whether this instance may lead and work on partitions. If false, it leaves that work to the other
+ *     instances, and the starter doesn't keep its process alive.
  * @param name Name of the lease, shared by all instances of the application. Defaults to spring.application.name.
  * @param holderId Prefix of the id of this process. A random suffix is appended. Defaults to the host name and the
  *     process id.
@@ -54,8 +56,8 @@ import org.springframework.boot.convert.DurationUnit;
  *     live page shows the standbys.
  * @param weight Share of the partitions or spread leases that this instance gets, relative to the weights of the other
  *     instances.
- * @param stuckAfter How long a call for a partition may take before health and metrics report it. The call is not
- *     interrupted.
+ * @param stuckAfter How long a message, an event, a LeaderOnly call or a call for a partition may go without finishing
+ *     or committing before the log and the metrics report it. The call is not interrupted.
  * @param partitionRecords Whether each partition gets its own record for its checkpoints once all instances support
  *     that. If false, a rollback to a release without such records stays possible. Has no effect once the records are
  *     in use.
@@ -67,6 +69,7 @@ import org.springframework.boot.convert.DurationUnit;
 @ConfigurationProperties("lease")
 record LeaseProperties(
         @DefaultValue("true") Boolean enabled,
+        @DefaultValue("true") boolean candidate,
         @Nullable String name,
         @Nullable String holderId,
         @DefaultValue("file") Store store,
@@ -190,7 +193,7 @@ record LeaseProperties(
      * @param onListenerStop What the leader does when the application stops a listener that follows this lease.
      * @param silenceTimeout How long a stream of this lease may go without an event or a keep-alive.
      * @param partitions Number of partitions to spread over all instances. If set, this lease has no single leader.
-     * @param stuckAfter How long a call for a partition of this lease may take before it is reported.
+     * @param stuckAfter How long a call under this lease may go without finishing or committing before it is reported.
      * @param partitionRecords Whether each partition of this lease gets its own record for its checkpoints.
      * @param verifyDelay Deprecated name of retry-delay.
      * @param integrationRole Role of the Spring Integration endpoints that follow this lease. Deprecated: use

@@ -1,6 +1,8 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Named;
@@ -130,13 +132,16 @@ record LeaseSpec(
         return Objects.requireNonNull(Objects.requireNonNull(own).partitions());
     }
 
-    /** Applies the properties that only partitions have. */
-    void configure(Partitions partitions, Environment environment) {
+    void configure(RunningCalls calls, Environment environment) {
         try {
-            partitions.reportStuckAfter(Objects.requireNonNull(effective(Named::stuckAfter, properties.stuckAfter())));
+            calls.setLimit(Objects.requireNonNull(effective(Named::stuckAfter, properties.stuckAfter())));
         } catch (LeaseConfigurationException e) {
             throw invalidProperty(e, environment);
         }
+    }
+
+    void configure(Partitions partitions, Environment environment) {
+        configure(PartitionWiring.of(partitions).calls(), environment);
         if (Boolean.FALSE.equals(effective(Named::partitionRecords, properties.partitionRecords()))) {
             partitions.postponeRecords();
         }

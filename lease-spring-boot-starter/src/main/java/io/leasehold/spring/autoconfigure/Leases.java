@@ -10,6 +10,7 @@ import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.PartitionWork;
 import io.leasehold.spring.internal.ShutdownRenewals;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.stream.StreamLease;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
@@ -97,6 +98,7 @@ final class Leases {
         LeaderLifecycle lifecycle =
                 new LeaderLifecycle(lease, spec.listeners(), spec.startAttempts(), context, phaseTimeout);
         lifecycle.setOnListenerStop(spec.onListenerStop());
+        spec.configure(ManagedLease.ACCESSOR.get(lifecycle).calls(), context.getEnvironment());
         return lifecycle;
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.internal.Candidacy;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ShutdownRenewals;
 import java.util.concurrent.CompletableFuture;
@@ -15,11 +16,13 @@ class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<Applica
     final Partitions partitions;
     final ShutdownRenewals renewals;
     private final LeaseRuntime runtime;
+    private final boolean candidate;
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
     private volatile boolean running;
 
     PartitionsLifecycle(Partitions partitions, ApplicationContext context) {
         this.partitions = partitions;
+        this.candidate = Candidacy.isCandidate(context);
         this.runtime = LeaseRuntime.of(context);
         this.renewals = new ShutdownRenewals(
                 context,
@@ -35,7 +38,9 @@ class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<Applica
             renewals.end();
             closed.join();
         }
-        partitions.start();
+        if (candidate) {
+            partitions.start();
+        }
         running = true;
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
 import io.leasehold.internal.InFlight;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeaderOnly;
 import java.time.Duration;
@@ -52,6 +53,7 @@ public final class Admission {
     /** The calls that aren't part of a message or of another call. */
     private final IdleMoments outermostCalls = new IdleMoments();
 
+    private final RunningCalls running;
     private final LeaseRuntime runtime;
     private final TermPreparation preparation;
     private final LongAdder skipped = new LongAdder();
@@ -68,11 +70,17 @@ public final class Admission {
         this.keepsState = keepsState;
         this.handlesMessages = handlesMessages;
         this.runtime = runtime;
+        this.running = new RunningCalls(leaseName, runtime::nowNs);
         this.preparation = new TermPreparation(runtime);
     }
 
     public boolean keepsState() {
         return keepsState;
+    }
+
+    /** The admitted messages and calls, with their ages. */
+    public RunningCalls calls() {
+        return running;
     }
 
     public LeaseJobs jobs() {
@@ -131,14 +139,18 @@ public final class Admission {
         return latest != null && latest.term().isSurrendering();
     }
 
-    /** Begins a call. If it returns true, {@link #endCall()} must follow on the same thread. */
-    public boolean beginCall(Caller caller) {
+    /**
+     * Begins a call. If it returns true, {@link #endCall()} must follow on the same thread.
+     *
+     * @param subject names the call if it hangs
+     */
+    public boolean beginCall(Caller caller, Object subject, CallLimit limit) {
         // Counted before the check, so that a step-down that begins after the check waits for this call.
         countCall();
         boolean begun = false;
         try {
             TermWork current = openWork();
-            begun = current != null && preparation.await() && begin(current, caller);
+            begun = current != null && preparation.await() && begin(current, caller, subject, limit);
         } finally {
             if (!begun) {
                 uncountCall();
@@ -151,7 +163,7 @@ public final class Admission {
         return begun;
     }
 
-    private boolean begin(TermWork current, Caller caller) {
+    private boolean begin(TermWork current, Caller caller, Object subject, CallLimit limit) {
         boolean late = false;
         if (current.term().isSurrendering()) {
             if (!current.term().isHeld()
@@ -162,7 +174,7 @@ public final class Admission {
             late = (caller != Caller.WORK && caller != Caller.WORK_QUEUE)
                     || LeaderContext.current().isLate();
         }
-        beginWork(current, late, caller == Caller.WORK_QUEUE);
+        beginWork(current, late, caller == Caller.WORK_QUEUE, subject, limit.insteadOf(running.limit()));
         if (!late) {
             timelyCalls.incrementAndGet();
         }
@@ -232,19 +244,19 @@ public final class Admission {
      *
      * @param whileDraining whether a draining term admits the message
      */
-    public boolean beginMessage(boolean whileDraining) {
+    public boolean beginMessage(boolean whileDraining, String subject) {
         TermWork current = openWork();
         if (current == null
                 || (whileDraining ? !current.term().isHeld() : current.term().isSurrendering())) {
             return false;
         }
-        beginWork(current, false, false);
+        beginWork(current, false, false, subject, null);
         return true;
     }
 
-    private void beginWork(TermWork current, boolean late, boolean queued) {
+    private void beginWork(TermWork current, boolean late, boolean queued, Object subject, @Nullable Duration limit) {
         onWork.forEach(listener -> listener.accept(current.term()));
-        LeaderContext.enter(current, late, queued);
+        LeaderContext.enter(current, late, queued, running.begin(subject, limit));
     }
 
     /**

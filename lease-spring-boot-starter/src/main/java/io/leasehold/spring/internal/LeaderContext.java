@@ -2,6 +2,7 @@ package io.leasehold.spring.internal;
 
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.state.Transactions;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ public final class LeaderContext {
             TermWork of,
             boolean late,
             boolean queued,
+            RunningCalls.Call call,
             @Nullable Work outer) {}
 
     /** @param starting whether it is the handler's {@code begin}, which acknowledges nothing */
@@ -118,13 +120,16 @@ public final class LeaderContext {
     }
 
     /** Begins a message or a call. {@link #exit()} must follow on the same thread. */
-    static void enter(TermWork of, boolean late, boolean queued) {
-        setWork(new Work(of, late, queued || current().wasQueued(), current().work));
+    static void enter(TermWork of, boolean late, boolean queued, RunningCalls.Call call) {
+        setWork(new Work(of, late, queued || current().wasQueued(), call, current().work));
     }
 
     public static void exit() {
         Work ended = current().work;
         setWork(ended == null ? null : ended.outer);
+        if (ended != null) {
+            ended.call.close();
+        }
     }
 
     /** Wraps a task so that it is part of the current message, call or work on a partition, on any thread. */

@@ -6,10 +6,13 @@ import io.leasehold.LeaseCounts.RenewOutcome;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
@@ -32,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Registers the gauges and counters of leases with any number of registries. The timers of operations come from
- * observations instead. No meter shows whether the listeners do useful work. Thread-safe.
+ * observations instead. Thread-safe.
  *
  * <p>The meters exist from the start, and are sampled on demand without I/O. The exception is
  * {@code lease.partitions.problem}, whose series are added and removed once a second. Each meter is tagged with the
@@ -86,6 +89,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
     private void bind(Partitions partitions, MeterRegistry registry) {
         Binding binding = new Binding(registry, partitions, partitions.name());
         binding.unverified(partitions::unverifiedRenews, partitions::unverifiedStreak);
+        binding.calls(PartitionWiring.of(partitions).calls());
         binding.gauge(
                 "lease.partitions.held",
                 "Partitions that this instance works on",
@@ -143,6 +147,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         }
 
         void bindListeners() {
+            calls(ManagedLease.ACCESSOR.get(lifecycle).calls());
             gauge(
                     "lease.listeners.running",
                     "Listener containers that run",
@@ -253,6 +258,11 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         final void unverified(Supplier<Number> count, Supplier<Number> streak) {
             gauge("lease.renew.unverified", "Unverified renewals since the start", count);
             gauge("lease.renew.unverified.streak", "Unverified renewals in a row", streak);
+        }
+
+        final void calls(RunningCalls calls) {
+            seconds("lease.calls.oldest", "Age of the oldest running message, event or call; 0 if none", calls::oldest);
+            gauge("lease.calls.hanging", "Calls that haven't finished or committed within their limit", calls::hanging);
         }
 
         final void seconds(String meter, String description, Supplier<Duration> time) {

@@ -2,6 +2,7 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.ThreadTransaction;
@@ -130,6 +131,9 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     @Override
     public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
         ended(transaction, failure == null);
+        if (failure == null && !transaction.isReadOnly()) {
+            RunningCalls.markProgress();
+        }
     }
 
     @Override

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.state.Transactions;
@@ -42,8 +43,8 @@ class LeaderContextTest {
     void theEndOfANestedCallRestoresTheOuterWork() {
         Transactions.TermState partition = (Transactions.TermState) term.state();
         LeaderContext.runOnPartition(partition, () -> {
-            LeaderContext.enter(new TermWork(term), false, false);
-            LeaderContext.enter(new TermWork(term), false, false);
+            enter(term);
+            enter(term);
             LeaderContext.exit();
             assertThat(LeaderContext.current().admittedTerm()).isSameAs(term);
 
@@ -58,12 +59,17 @@ class LeaderContextTest {
     void onlyAdmittedWorkIsPropagatedToAnotherThread() {
         CompletableFuture<LeaderContext> seen = new CompletableFuture<>();
         LeaderContext.runPreparation(term, () -> {
-            LeaderContext.enter(new TermWork(term), false, false);
+            enter(term);
             new Thread(LeaderContext.propagate(() -> seen.complete(LeaderContext.current()))).start();
             LeaderContext.exit();
         });
 
         assertThat(seen.join().admittedTerm()).isSameAs(term);
         assertThat(seen.join().preparedTerm()).isNull();
+    }
+
+    private static void enter(Lease term) {
+        RunningCalls calls = new RunningCalls(term.name(), System::nanoTime);
+        LeaderContext.enter(new TermWork(term), false, false, calls.begin("a job", null));
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.internal.partition.member;
 
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.partition.Partitions;
 import io.leasehold.state.Transactions;
 import java.util.concurrent.Executor;
@@ -22,7 +23,7 @@ public record Setup(
         boolean wantsRecords,
         long intervalNs,
         long ttlNs,
-        long stuckAfterNs,
+        RunningCalls calls,
         Partitions.Handler handler,
         Transactions transactions,
         Executor workers,

@@ -1,6 +1,7 @@
 package io.leasehold.internal.partition.work;
 
 import io.leasehold.internal.InFlight;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.partition.member.Assignment;
 import io.leasehold.internal.partition.member.Assignment.Layout;
 import io.leasehold.internal.partition.member.MemberTerm;
@@ -10,7 +11,6 @@ import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -48,6 +48,7 @@ public final class OwnedPartition {
 
     private final Setup setup;
     private final int number;
+    private final String callName;
     private final Assignment assignment;
     private final MemberTerm term;
     private final Map<String, String> inherited;
@@ -58,8 +59,7 @@ public final class OwnedPartition {
     /** The classes of the actions that an executor hasn't finished. */
     private final Set<Class<?>> submitted = ConcurrentHashMap.newKeySet();
 
-    /** When each running action began. */
-    private final Map<Object, Long> actionsSinceNs = new ConcurrentHashMap<>();
+    private final Set<RunningCalls.Call> actions = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean joinFailed = new AtomicBoolean();
     private volatile long stageSinceNs;
@@ -80,6 +80,7 @@ public final class OwnedPartition {
         this.inherited = inherited;
         this.setup = setup;
         this.number = number;
+        this.callName = "a call for partition " + number;
         this.assignment = assignment;
         this.term = term;
     }
@@ -234,16 +235,29 @@ public final class OwnedPartition {
         if (opened == null || !running.tryBegin()) {
             return;
         }
-        Object key = new Object();
         try {
-            actionsSinceNs.put(key, setup.nowNs());
+            runAction(opened, action);
+        } finally {
+            running.end();
+        }
+    }
+
+    private void runAction(Partition opened, Consumer<Partition> action) {
+        RunningCalls.Call call = setup.calls().begin(callName, null);
+        try {
+            actions.add(call);
             if (!isEnding()) {
                 state().fenceAll(() -> action.accept(opened));
             }
         } finally {
-            actionsSinceNs.remove(key);
-            running.end();
+            actions.remove(call);
+            call.close();
         }
+    }
+
+    /** Runs work on this partition, which is reported if it hangs. */
+    void runAsCall(Runnable task) {
+        setup.calls().run(callName, task);
     }
 
     /** Runs an action on an executor, unless the same one hasn't finished yet. */
@@ -272,14 +286,13 @@ public final class OwnedPartition {
         if (is(Stage.STOPPED)) {
             return null;
         }
-        long nowNs = setup.nowNs();
-        if (actionsSinceNs.values().stream().anyMatch(sinceNs -> nowNs - sinceNs >= setup.stuckAfterNs())) {
+        if (actions.stream().anyMatch(RunningCalls.Call::hangs)) {
             return hangs(
                     Kind.ACTION_HANGS,
                     "An action of forEach",
                     " If forEach has no executor, the other partitions wait for it.");
         }
-        boolean overdue = inStageNs() >= setup.stuckAfterNs();
+        boolean overdue = inStageNs() >= setup.calls().limit().toNanos();
         if (overdue && (is(Stage.OPENING) || is(Stage.BEGINNING))) {
             return hangs(Kind.BEGIN_HANGS, "The start of the work", "");
         }
@@ -296,8 +309,8 @@ public final class OwnedPartition {
         return new PartitionProblem(
                 number,
                 kind,
-                call + " hasn't finished within " + Duration.ofNanos(setup.stuckAfterNs()) + "." + consequence
-                        + " A thread dump shows where it waits.");
+                call + " hasn't finished within " + setup.calls().limit() + "." + consequence
+                        + " The log shows where it waits.");
     }
 
     @Override

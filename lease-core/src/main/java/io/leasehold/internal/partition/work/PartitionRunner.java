@@ -125,7 +125,7 @@ public final class PartitionRunner {
             if (replacement != null) {
                 replacement.done().complete(null);
             }
-            setup.workers().execute(() -> begin(partition, opened));
+            setup.workers().execute(() -> partition.runAsCall(() -> begin(partition, opened)));
         } catch (Throwable e) {
             if (replacement != null) {
                 replacement.done().completeExceptionally(e);
@@ -234,7 +234,7 @@ public final class PartitionRunner {
     /** If no thread is available, the partition returns to its earlier stage, and the next poll tries again. */
     private static void execute(Executor executor, Runnable call, OwnedPartition partition, Stage stage, Stage before) {
         try {
-            executor.execute(call);
+            executor.execute(() -> partition.runAsCall(call));
         } catch (RuntimeException | Error e) {
             partition.advance(stage, before);
             throw e;

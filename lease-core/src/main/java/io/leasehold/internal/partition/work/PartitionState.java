@@ -51,6 +51,11 @@ public final class PartitionState extends TransactionalState {
         return Map.copyOf(own);
     }
 
+    /** Runs work on this partition, which is reported if it hangs. */
+    public void runAsCall(Runnable task) {
+        partition.runAsCall(task);
+    }
+
     /** Makes these entries the only ones, in no transaction. */
     void replace(Map<String, String> entries) {
         Set<String> removals = new HashSet<>(acknowledged().keySet());

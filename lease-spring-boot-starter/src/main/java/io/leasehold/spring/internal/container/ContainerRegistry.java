@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.container;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.internal.Candidacy;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.NamedListeners;
 import io.leasehold.spring.internal.Refusals;
@@ -38,7 +39,7 @@ import org.springframework.core.Ordered;
  * Finds the containers of each lease: those that {@code lease.listeners} names, and those of {@link LeaderOnly} listeners. It runs
  * in the first phase, to hold them back before the context can start them. Thread-safe.
  *
- * <p>While it runs, it polls for new containers about once a second, and keeps the process alive.
+ * <p>While it runs, it polls for new containers about once a second, and keeps the process of a candidate alive.
  */
 public final class ContainerRegistry
         implements SmartLifecycle,
@@ -119,7 +120,7 @@ public final class ContainerRegistry
         }
         if (event instanceof ContextClosedEvent) {
             closeLeases();
-        } else if (ManagedLease.isStart(event)) {
+        } else if (ManagedLease.isStart(event) && Candidacy.isCandidate(context)) {
             awaitElection();
         }
     }
@@ -211,7 +212,9 @@ public final class ContainerRegistry
                 .min(Duration::compareTo)
                 .orElse(LeaseRuntime.POLL_INTERVAL);
         stopped = new CompletableFuture<>();
-        LeaseRuntime.keepProcessAlive(stopped);
+        if (Candidacy.isCandidate(context)) {
+            LeaseRuntime.keepProcessAlive(stopped);
+        }
         LeaseRuntime runtime = LeaseRuntime.of(context);
         // Two tasks, because the search for containers may block.
         runtime.repeat(() -> leases.forEach(ManagedLease::poll), interval, stopped);

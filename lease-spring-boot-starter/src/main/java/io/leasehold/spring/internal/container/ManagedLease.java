@@ -5,14 +5,17 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.Accessor;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
+import io.leasehold.spring.internal.Candidacy;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ShutdownRenewals;
 import io.leasehold.spring.internal.StopTimeouts;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -40,6 +43,7 @@ public final class ManagedLease {
     private final ApplicationContext context;
     private final LeadershipEvents events;
     private final ShutdownRenewals renewals;
+    private final boolean candidate;
 
     private volatile ListenerStopPolicy onListenerStop = ListenerStopPolicy.WARN;
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
@@ -60,6 +64,7 @@ public final class ManagedLease {
         this.runtime = LeaseRuntime.of(context);
         this.group = new ContainerGroup(lease, startAttempts, runtime);
         this.context = context;
+        this.candidate = Candidacy.isCandidate(context);
         this.events = new LeadershipEvents(context);
         this.renewals = new ShutdownRenewals(context, phaseTimeout, () -> ShutdownRenewals.termOf(lease), () -> closed);
     }
@@ -70,6 +75,10 @@ public final class ManagedLease {
 
     public ContainerGroup group() {
         return group;
+    }
+
+    public RunningCalls calls() {
+        return group.admission().calls();
     }
 
     public void setOnListenerStop(ListenerStopPolicy policy) {
@@ -142,7 +151,7 @@ public final class ManagedLease {
     }
 
     private synchronized void contend() {
-        if (group.admission().hasApplicationStarted() && !contending && !closing && isRunning()) {
+        if (candidate && group.admission().hasApplicationStarted() && !contending && !closing && isRunning()) {
             lease.start();
             contending = true;
         }
@@ -168,7 +177,8 @@ public final class ManagedLease {
         LeaseRuntime.runWith(context.getClassLoader(), () -> {
             group.admission().preparation().run(term, () -> {
                 group.beginTerm(term);
-                events.publish(new LeadershipAcquired(term.name(), term.holder(), term.epoch()));
+                LeadershipAcquired event = new LeadershipAcquired(term.name(), term.holder(), term.epoch());
+                calls().run("a listener of LeadershipAcquired", () -> events.publish(event));
             });
             group.admission().jobs().onTerm(term);
             group.startAll(term, onListenerStop);
@@ -181,7 +191,9 @@ public final class ManagedLease {
         surrendered = term;
         Duration held = Duration.ofNanos(runtime.nowNs() - acquiredNs);
         LeaseRuntime.runWith(context.getClassLoader(), () -> {
-            List<Throwable> failures = events.publish(new LeadershipLost(term.name(), term.epoch(), reason, held));
+            LeadershipLost event = new LeadershipLost(term.name(), term.epoch(), reason, held);
+            List<Throwable> failures = new ArrayList<>();
+            calls().run("a listener of LeadershipLost", () -> failures.addAll(events.publish(event)));
             group.awaitStopped();
             group.admission().jobs().writeRecords(term);
             if (!failures.isEmpty()) {
@@ -257,6 +269,7 @@ public final class ManagedLease {
         if (context instanceof Lifecycle lifecycle && lifecycle.isRunning()) {
             contend();
         }
+        calls().warnOfHanging();
         group.offerIfDue();
         group.admission().jobs().writeRecordsOn(runtime.workers());
     }

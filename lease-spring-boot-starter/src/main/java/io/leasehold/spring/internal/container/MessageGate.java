@@ -3,12 +3,14 @@ package io.leasehold.spring.internal.container;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.Causes;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ public final class MessageGate {
     private static final ThreadLocal<@Nullable Throwable> FAILURE = new ThreadLocal<>();
 
     private final String name;
+    private final String subject;
     private final InFlight messages = new InFlight();
     private final AtomicBoolean refusing = new AtomicBoolean();
 
@@ -42,6 +45,7 @@ public final class MessageGate {
 
     public MessageGate(String name) {
         this.name = name;
+        this.subject = "a message for " + name;
     }
 
     public void join(Group joined) {
@@ -63,7 +67,7 @@ public final class MessageGate {
         boolean begun = false;
         try {
             Group current = group;
-            if (current != null && !current.admission().beginMessage(FAILURE.get() == null)) {
+            if (current != null && !current.admission().beginMessage(FAILURE.get() == null, subject)) {
                 refuse(current, containerRunning);
             }
             refusing.set(false);
@@ -92,6 +96,19 @@ public final class MessageGate {
             }
             leave();
         }
+    }
+
+    /** See {@code ListenerContainer.awaitAsWell}. */
+    public CompletableFuture<Void> awaitAsWell(CompletableFuture<Void> handled) {
+        Group current = group;
+        RunningCalls.Call call = current == null ? null : current.admission().calls().beginElsewhere(subject);
+        messages.begin();
+        return handled.whenComplete((done, failure) -> {
+            messages.end();
+            if (call != null) {
+                call.close();
+            }
+        });
     }
 
     public void leave() {

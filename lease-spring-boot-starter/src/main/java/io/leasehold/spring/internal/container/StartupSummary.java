@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.Candidacy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ final class StartupSummary {
 
     private StartupSummary() {}
 
-    /** Logs both lines. {@code everywhere} has the names of the containers that follow no lease. */
+    /** Logs the summary. {@code everywhere} has the names of the containers that follow no lease. */
     static void log(
             ApplicationContext context,
             LeaderOnlyRegistry leaderOnly,
@@ -30,6 +31,9 @@ final class StartupSummary {
         // The manifest has the same values, but a shaded application replaces it with its own.
         LOG.info("Leasehold {}", describeBuild(new ClassPathResource("build.properties", StartupSummary.class)));
 
+        if (!Candidacy.isCandidate(context)) {
+            LOG.info("lease.candidate is false, so this instance never leads, and takes no partitions");
+        }
         Set<String> others = new TreeSet<>(everywhere);
         if (context.getBeanNamesForType(ScheduledTaskHolder.class, false, false).length > 0) {
             others.addAll(leaderOnly.scheduledEverywhere());

@@ -120,9 +120,17 @@ public final class JobConfigurer implements SchedulingConfigurer {
         return found == null || found.method().lease() == null ? null : found;
     }
 
-    /** Warns of jobs whose tasks have bypassed the scheduler. To be called when the application has started. */
-    public synchronized void warnOfMissingJobs() {
+    /**
+     * Warns of jobs that nothing schedules, or whose tasks have bypassed the scheduler. To be called when the application has
+     * started.
+     *
+     * @param mayLead whether this instance can keep the lease from one that would run them
+     */
+    public synchronized void warnOfMissingJobs(boolean mayLead) {
         if (registrar == null) {
+            if (hasJobs && mayLead) {
+                warnOfUnscheduledJobs();
+            }
             return;
         }
         Set<String> tasks = new HashSet<>();
@@ -140,5 +148,17 @@ public final class JobConfigurer implements SchedulingConfigurer {
                             + " scheduler or their tasks. Set the scheduler in a SchedulingConfigurer bean",
                     missing);
         }
+    }
+
+    private void warnOfUnscheduledJobs() {
+        LOG.warn(
+                "Nothing schedules the jobs {} on this instance, so they run nowhere while it leads. Add @EnableScheduling,"
+                        + " or set lease.candidate=false if only other instances should lead",
+                byName.values().stream()
+                        .map(MethodSchedules::method)
+                        .filter(method -> method.lease() != null)
+                        .map(JobMethod::name)
+                        .sorted()
+                        .toList());
     }
 }

@@ -4,6 +4,7 @@ import io.leasehold.Lease;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.CallLimit;
 import io.leasehold.spring.internal.LeaseJobs;
 import java.time.Clock;
 import java.time.Instant;
@@ -44,13 +45,13 @@ final class JobHistory implements LeaseJobs.History {
     /** The latest time that has found the method running, until that run ends. */
     private @Nullable Instant skipped;
 
-    JobHistory(RecordEntry entry, Schedule schedule, Mode mode, Clock clock) {
+    JobHistory(RecordEntry entry, Schedule schedule, Mode mode, Clock clock, CallLimit limit) {
         this.name = entry.name();
         this.entry = entry;
         this.schedule = schedule;
         this.mode = mode;
         this.clock = clock;
-        this.counts = new RunCounts(name, schedule);
+        this.counts = new RunCounts(name, schedule, limit);
     }
 
     String name() {

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.CallLimit;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -22,7 +23,8 @@ public record JobMethod(
         Method method,
         int schedules,
         @Nullable Supplier<Admission> lease,
-        @Nullable Duration catchUp) {
+        @Nullable Duration catchUp,
+        CallLimit limit) {
     String name() {
         return (ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName)
                 + "." + method.getName();

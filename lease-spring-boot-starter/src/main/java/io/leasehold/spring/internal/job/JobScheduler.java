@@ -110,7 +110,7 @@ final class JobScheduler implements TaskScheduler {
         Mode mode = catchUp == null ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
         return lease.jobs()
                 .add(method.name(), 1, name -> {
-                    JobHistory history = new JobHistory(schedules.entry(name), schedule, mode, clock);
+                    JobHistory history = new JobHistory(schedules.entry(name), schedule, mode, clock, method.limit());
                     FirstTime first = new FirstTime(history, schedule, lease.jobs(), clock.instant());
                     return catchUp == null
                             ? withoutCatchUp.apply(new Parts(lease, history, task, first, clock))

@@ -1,8 +1,10 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.JobStatus;
+import io.leasehold.spring.internal.CallLimit;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The runs of one job on this instance, and the status that follows from them. Guarded by its {@link JobHistory}. */
@@ -12,17 +14,18 @@ final class RunCounts {
 
     private final String name;
     private final Schedule schedule;
+    private final CallLimit limit;
     private int running;
     private Instant begun = Instant.MIN;
     private Instant following = Instant.MIN;
-    private Duration allowance = LONG_RUN;
     private long successes;
     private long failures;
     private long missed;
 
-    RunCounts(String name, Schedule schedule) {
+    RunCounts(String name, Schedule schedule, CallLimit limit) {
         this.name = name;
         this.schedule = schedule;
+        this.limit = limit;
     }
 
     /** @param next the time that would follow the run if it ended now */
@@ -36,9 +39,8 @@ final class RunCounts {
         running--;
         failures += failed ? 1 : 0;
         successes += failed ? 0 : 1;
-        Duration twice = Duration.between(begun, now).multipliedBy(2);
-        if (!failed && twice.compareTo(allowance) > 0) {
-            allowance = twice;
+        if (!failed) {
+            limit.learn(begun, now);
         }
     }
 
@@ -55,7 +57,8 @@ final class RunCounts {
         boolean isDelay = schedule instanceof Schedule.Interval interval && !interval.isFixedRate();
         Duration overdue = Duration.ZERO;
         if (record != null) {
-            Instant due = isDelay ? following.plus(allowance) : following;
+            Instant due = following.plus(
+                    isDelay ? Objects.requireNonNullElse(limit.insteadOf(LONG_RUN), LONG_RUN) : limit.declared());
             overdue = Duration.between(isRunning() && !record.failed() ? due : record.next(), now);
         }
         Instant afterRun = isDelay ? schedule.after(now, now) : following;

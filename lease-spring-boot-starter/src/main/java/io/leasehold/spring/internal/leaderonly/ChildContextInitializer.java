@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
+import io.leasehold.spring.internal.Candidacy;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
@@ -35,7 +36,7 @@ final class ChildContextInitializer implements ApplicationContextInitializer<Con
                     && started.getApplicationContext().equals(context)) {
                 context.getBeansOfType(JobConfigurer.class, false, false)
                         .values()
-                        .forEach(JobConfigurer::warnOfMissingJobs);
+                        .forEach(jobs -> jobs.warnOfMissingJobs(Candidacy.isCandidate(context)));
             }
         });
     }

@@ -170,7 +170,7 @@ public final class LeaderOnlyAdvice {
                 invocation instanceof ProxyMethodInvocation call ? (Queued) call.getUserAttribute(QUEUED) : null;
         Caller caller = queued == null ? callerOf(invocation, annotated, admission) : queued.caller;
         try {
-            if (admission.beginCall(caller)) {
+            if (admission.beginCall(caller, annotated, registry.limitOf(annotated))) {
                 return true;
             }
         } finally {
@@ -223,7 +223,7 @@ public final class LeaderOnlyAdvice {
         }
         // Without a term, an advice has moved the call to another thread.
         Admission admission = leases.resolve(annotated);
-        if (term != null || !admission.beginCall(Caller.WORK)) {
+        if (term != null || !admission.beginCall(Caller.WORK, annotated, registry.limitOf(annotated))) {
             throw notHeld(annotated);
         }
         if (run != null) {

@@ -4,6 +4,7 @@ import io.leasehold.internal.Accessor;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.AsyncListeners;
+import io.leasehold.spring.internal.CallLimit;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
 import io.leasehold.spring.internal.leaderonly.MessageSources.Follower;
 import java.util.List;
@@ -107,6 +108,10 @@ public final class LeaderOnlyRegistry {
         if (interceptsMethods) {
             warnOfUnprocessedBeans();
         }
+    }
+
+    CallLimit limitOf(LeaderOnlyMethod method) {
+        return scheduled.limitOf(method);
     }
 
     /** Whether a container delivers messages to the method, so that a call must not be skipped. */

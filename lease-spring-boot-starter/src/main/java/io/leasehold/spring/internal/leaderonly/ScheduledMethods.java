@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.CallLimit;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.job.JobMethod;
 import io.leasehold.store.LeaseConfigurationException;
@@ -16,17 +17,18 @@ import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
-/** Checks {@link LeaderOnly#catchUp()}, and passes the {@code @Scheduled} methods to the {@link JobConfigurer}. Thread-safe. */
+/** Checks the durations in {@link LeaderOnly}, and passes the {@code @Scheduled} methods to the {@link JobConfigurer}. Thread-safe. */
 final class ScheduledMethods {
     private static final String CONFIGURER = "leasehold.jobs";
 
-    private static final Duration LONGEST_CATCH_UP = Duration.ofDays(366);
+    private static final Duration LONGEST = Duration.ofDays(366);
 
     private final EmbeddedValueResolver values;
     private final LeaseResolver leases;
     private final JobConfigurer configurer;
     private final Map<Class<?>, List<LeaderOnlyMethod>> byType = new ConcurrentHashMap<>();
     private final Map<LeaderOnlyMethod, Duration> catchUps = new ConcurrentHashMap<>();
+    private final Map<LeaderOnlyMethod, CallLimit> limits = new ConcurrentHashMap<>();
 
     ScheduledMethods(ConfigurableListableBeanFactory beans, LeaseResolver leases, boolean records) {
         this.values = new EmbeddedValueResolver(beans);
@@ -51,11 +53,15 @@ final class ScheduledMethods {
             if (catchUp != null) {
                 catchUps.put(method, catchUp);
             }
+            if (annotation != null && !annotation.stuckAfter().isEmpty()) {
+                limits.put(method, parseLimit(annotation.stuckAfter(), method.toString(), method.isAdvised()));
+            }
         }
-        Duration unused = parse(
-                AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class),
-                type.getName(),
-                !scheduled.isEmpty());
+        LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class);
+        Duration unused = parse(ofType, type.getName(), !scheduled.isEmpty());
+        if (ofType != null && !ofType.stuckAfter().isEmpty()) {
+            CallLimit unusedLimit = parseLimit(ofType.stuckAfter(), type.getName(), !scheduled.isEmpty());
+        }
         if (!scheduled.isEmpty()) {
             byType.put(type, scheduled);
         }
@@ -72,13 +78,30 @@ final class ScheduledMethods {
                             + " has no effect: it needs @Scheduled with a cron expression, a fixed rate or a fixed delay.",
                     "Remove catchUp.");
         }
-        String text =
-                String.valueOf(values.resolveStringValue(annotation.catchUp())).strip();
+        return parseDuration(annotation.catchUp(), problem, "how late a run may be");
+    }
+
+    private CallLimit parseLimit(String value, String where, boolean applies) {
+        String problem = "@LeaderOnly(stuckAfter = \"" + value + "\") on " + where;
+        if (!applies) {
+            throw new LeaseConfigurationException(
+                    problem + " has no effect: it doesn't apply to listeners, streams and other containers.",
+                    "Remove stuckAfter, and set the property lease.stuck-after.");
+        }
+        return new CallLimit(parseDuration(value, problem, "how long a call may take"));
+    }
+
+    CallLimit limitOf(LeaderOnlyMethod method) {
+        return limits.computeIfAbsent(method, absent -> new CallLimit(null));
+    }
+
+    private Duration parseDuration(String value, String problem, String meaning) {
+        String text = String.valueOf(values.resolveStringValue(value)).strip();
         Duration time = toDuration(text);
-        if (time.compareTo(Duration.ofSeconds(1)) < 0 || time.compareTo(LONGEST_CATCH_UP) > 0) {
+        if (time.compareTo(Duration.ofSeconds(1)) < 0 || time.compareTo(LONGEST) > 0) {
             throw new LeaseConfigurationException(
                     problem + " is wrong: '" + text + "' isn't a duration from 1s to 366d.",
-                    "Write how late a run may be, with its unit, such as 30m, 6h or PT6H.");
+                    "Write " + meaning + ", with its unit, such as 30m, 6h or PT6H.");
         }
         return time;
     }
@@ -101,7 +124,8 @@ final class ScheduledMethods {
                     method.method(),
                     method.schedules(),
                     method.isAdvised() ? () -> leaseOf(method) : null,
-                    catchUps.get(method)));
+                    catchUps.get(method),
+                    limitOf(method)));
         }
     }
 

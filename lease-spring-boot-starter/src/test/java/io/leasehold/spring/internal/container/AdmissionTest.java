@@ -15,6 +15,7 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.Internals;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.Admission.Caller;
+import io.leasehold.spring.internal.CallLimit;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.state.StateFenceException;
@@ -50,10 +51,10 @@ class AdmissionTest {
 
     @Test
     void nothingIsLetInBeforeTheWorkOfATermBegins() {
-        assertThat(listeners.admission().beginCall(Caller.UNKNOWN)).isFalse();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isFalse();
 
         listeners.beginTerm(lease.current().orElseThrow());
-        assertThat(listeners.admission().beginCall(Caller.UNKNOWN)).isTrue();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isTrue();
         listeners.admission().endCall();
     }
 
@@ -82,11 +83,11 @@ class AdmissionTest {
 
         container.enter();
         draining.stepDown();
-        assertThat(followers.admission().beginCall(Caller.SCHEDULER)).isFalse();
-        assertThat(followers.admission().beginCall(Caller.WORK)).isTrue();
+        assertThat(followers.admission().beginCall(Caller.SCHEDULER, "a job", new CallLimit(null))).isFalse();
+        assertThat(followers.admission().beginCall(Caller.WORK, "a job", new CallLimit(null))).isTrue();
         followers.admission().endCall();
         container.leave();
-        assertThat(followers.admission().beginCall(Caller.UNKNOWN)).isFalse();
+        assertThat(followers.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isFalse();
         stopped.countDown();
         draining.close();
     }
@@ -160,7 +161,7 @@ class AdmissionTest {
         listeners.awaitStopped();
 
         assertThat(term.isSurrendering()).isFalse();
-        assertThat(listeners.admission().beginCall(Caller.UNKNOWN)).isFalse();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isFalse();
         assertThat(listeners.status().inFlight()).isZero();
     }
 }

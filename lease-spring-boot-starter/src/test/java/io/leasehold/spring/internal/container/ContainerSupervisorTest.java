@@ -16,6 +16,7 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.Admission;
 import io.leasehold.spring.internal.Admission.Caller;
+import io.leasehold.spring.internal.CallLimit;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Replica;
 import java.time.Duration;
@@ -185,7 +186,7 @@ class ContainerSupervisorTest {
     void theOfferWaitsForACallThatAJobHasQueued() {
         Admission admission = group.admission();
         start();
-        assertThat(admission.beginCall(Caller.SCHEDULER)).isTrue();
+        assertThat(admission.beginCall(Caller.SCHEDULER, "a job", new CallLimit(null))).isTrue();
         for (int pause : List.of(1000, 2000, 0)) {
             breakDown();
             pollAfter(pause);
@@ -193,7 +194,7 @@ class ContainerSupervisorTest {
 
         Runnable dequeue = Objects.requireNonNull(admission.queueCall());
         admission.endCall();
-        assertThat(admission.beginCall(Caller.QUEUE)).isTrue();
+        assertThat(admission.beginCall(Caller.QUEUE, "a job", new CallLimit(null))).isTrue();
         dequeue.run();
         group.offerIfDue();
         assertThat(term.isSurrendering()).isFalse();

@@ -1,0 +1,217 @@
+package io.leasehold.internal;
+
+import io.leasehold.store.LeaseConfigurationException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The calls of the application's code that are running under one lease: messages, events, jobs, and the work on partitions. A
+ * call <em>hangs</em> if it has neither finished nor committed within its limit. It is reported, and never interrupted, because
+ * it may be healthy. Thread-safe.
+ */
+public final class RunningCalls {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RunningCalls.class);
+
+    /** The innermost call of the thread, under any lease. */
+    private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
+
+    private final String lease;
+    private final LongSupplier clock;
+
+    /** Without the calls that are nested in one of them. */
+    private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+
+    private volatile Duration limit = Duration.ofMinutes(1);
+
+    /** @param clock monotonic, in nanoseconds */
+    public RunningCalls(String lease, LongSupplier clock) {
+        this.lease = lease;
+        this.clock = clock;
+    }
+
+    /** The value of {@code lease.stuck-after}. */
+    public Duration limit() {
+        return limit;
+    }
+
+    public void setLimit(Duration time) {
+        if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(365)) > 0) {
+            throw LeaseConfigurationException.ofSetting(
+                    "stuck-after",
+                    time.toString(),
+                    "it must be between 1 ms and 365 days",
+                    "Choose a time in that range.");
+        }
+        limit = time;
+    }
+
+    /**
+     * Begins a call, which has to be closed on the same thread.
+     *
+     * @param subject its {@code toString()} names the call in the log
+     * @param ownLimit null for the lease's limit; it also applies to the calls around this one while it runs
+     */
+    public Call begin(Object subject, @Nullable Duration ownLimit) {
+        Call outer = CURRENT.get();
+        Call call = new Call(subject, ownLimit, Thread.currentThread(), outer);
+        if (outer == null || !outer.isPartOf(this)) {
+            calls.add(call);
+        }
+        CURRENT.set(call);
+        if (outer != null) {
+            outer.inner = call;
+        }
+        return call;
+    }
+
+    /** Begins a call that continues on unknown threads. Any thread may close it. */
+    public Call beginElsewhere(Object subject) {
+        Call call = new Call(subject, null, null, null);
+        calls.add(call);
+        return call;
+    }
+
+    public void run(Object subject, Runnable task) {
+        Call call = begin(subject, null);
+        try {
+            task.run();
+        } finally {
+            call.close();
+        }
+    }
+
+    /** Restarts the time of this thread's calls. Long work that commits as it goes doesn't hang. */
+    public static void markProgress() {
+        for (Call each = CURRENT.get(); each != null; each = each.outer) {
+            each.progressNs = each.nowNs();
+            each.reported = false;
+        }
+    }
+
+    /** The age of the oldest call; zero if none is running. */
+    public Duration oldest() {
+        return Duration.ofNanos(calls.stream().mapToLong(Call::ageNs).max().orElse(0));
+    }
+
+    public long hanging() {
+        return calls.stream().filter(Call::hangs).count();
+    }
+
+    /** Logs one warning for the calls that have begun to hang, with the stack of the oldest. To be called periodically. */
+    public void warnOfHanging() {
+        List<Call> found = takeHanging();
+        if (!found.isEmpty()) {
+            Call oldest = found.get(0);
+            LOG.warn(
+                    "Lease {}: {} hasn't finished or committed for {}{}. It isn't interrupted, and this instance keeps its"
+                            + " work. If it waits for a server, set a timeout there, such as the JDBC driver's"
+                            + " socketTimeout. If it is healthy, raise lease.stuck-after, or @LeaderOnly(stuckAfter) for"
+                            + " one method",
+                    lease,
+                    oldest.innermost().subject,
+                    LeaseClock.seconds(oldest.nowNs() - oldest.progressNs),
+                    found.size() > 1 ? ", and " + (found.size() - 1) + " more calls hang" : "",
+                    oldest.stack());
+        }
+    }
+
+    /** For a caller that logs the warning itself: the stack that {@link #warnOfHanging()} would have logged. */
+    public @Nullable Throwable takeStack() {
+        List<Call> found = takeHanging();
+        return found.isEmpty() ? null : found.get(0).stack();
+    }
+
+    private synchronized List<Call> takeHanging() {
+        List<Call> found = calls.stream()
+                .filter(call -> !call.reported && call.hangs())
+                .sorted(Comparator.comparingLong(call -> call.begunNs))
+                .toList();
+        found.forEach(call -> call.reported = true);
+        return found;
+    }
+
+    /** One running call. */
+    public final class Call {
+
+        private final Object subject;
+        private final @Nullable Duration ownLimit;
+        private final @Nullable Thread thread;
+        private final @Nullable Call outer;
+        private final long begunNs = clock.getAsLong();
+        private volatile long progressNs = begunNs;
+        private volatile @Nullable Call inner;
+        private volatile boolean reported;
+
+        private Call(Object subject, @Nullable Duration ownLimit, @Nullable Thread thread, @Nullable Call outer) {
+            this.subject = subject;
+            this.ownLimit = ownLimit;
+            this.thread = thread;
+            this.outer = outer;
+        }
+
+        public boolean hangs() {
+            Duration applying = ownLimit == null ? limit : ownLimit;
+            for (Call each = inner; each != null; each = each.inner) {
+                if (each.ownLimit != null && each.ownLimit.compareTo(applying) > 0) {
+                    applying = each.ownLimit;
+                }
+            }
+            return nowNs() - progressNs >= applying.toNanos();
+        }
+
+        public void close() {
+            calls.remove(this);
+            if (reported) {
+                LOG.info("Lease {}: {} has ended after {}", lease, subject, LeaseClock.seconds(ageNs()));
+            }
+            if (thread == null) {
+                return;
+            }
+            if (outer == null) {
+                // An idle thread may belong to a pool that outlives the application.
+                CURRENT.remove();
+                return;
+            }
+            CURRENT.set(outer);
+            if (ownLimit != null) {
+                // The time that this call was allowed must not count against its callers.
+                markProgress();
+            }
+            outer.inner = null;
+        }
+
+        private boolean isPartOf(RunningCalls registry) {
+            return registry.equals(RunningCalls.this) || (outer != null && outer.isPartOf(registry));
+        }
+
+        private Call innermost() {
+            Call next = inner;
+            return next == null ? this : next.innermost();
+        }
+
+        private long nowNs() {
+            return clock.getAsLong();
+        }
+
+        private long ageNs() {
+            return nowNs() - begunNs;
+        }
+
+        private @Nullable Throwable stack() {
+            if (thread == null) {
+                return null;
+            }
+            Throwable stack = new Throwable("The thread " + thread.getName() + " is here:");
+            stack.setStackTrace(thread.getStackTrace());
+            return stack;
+        }
+    }
+}
