@@ -28,6 +28,7 @@ import org.springframework.kafka.support.TopicPartitionOffset;
 final class KafkaContainer extends ListenerContainer implements ListenerOwner, DependentContainer {
     private final AbstractMessageListenerContainer<?, ?> container;
     private final Supplier<@Nullable DestinationTopicResolver> retryTopics;
+    private final KafkaTraffic traffic = new KafkaTraffic();
 
     private KafkaContainer(
             String name,
@@ -92,6 +93,12 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
                         && parent.isRunning()
                 ? "a consumer has stopped, probably because its producer was fenced"
                 : null;
+    }
+
+    /** A consumer may not read its responses while its listener runs. */
+    @Override
+    protected boolean isDisconnected() {
+        return traffic.isDisconnected(container.metrics().values()) && inFlight() == 0;
     }
 
     @Override
