@@ -92,7 +92,7 @@ public final class RunningCalls {
     public static void markProgress() {
         for (Call each = CURRENT.get(); each != null; each = each.outer) {
             each.progressNs = each.nowNs();
-            each.reported = false;
+            each.endReport();
         }
     }
 
@@ -169,9 +169,7 @@ public final class RunningCalls {
 
         public void close() {
             calls.remove(this);
-            if (reported) {
-                LOG.info("Lease {}: {} has ended after {}", lease, subject, LeaseClock.seconds(ageNs()));
-            }
+            endReport();
             if (thread == null) {
                 return;
             }
@@ -186,6 +184,13 @@ public final class RunningCalls {
                 markProgress();
             }
             outer.inner = null;
+        }
+
+        private void endReport() {
+            if (reported) {
+                reported = false;
+                LOG.info("Lease {}: {} no longer hangs, {} after it began", lease, subject, LeaseClock.seconds(ageNs()));
+            }
         }
 
         private boolean isPartOf(RunningCalls registry) {

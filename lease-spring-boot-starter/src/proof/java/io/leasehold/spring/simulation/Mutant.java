@@ -184,6 +184,18 @@ enum Mutant {
             Platform.H2,
             List.of(LONG_CRON_CATCH_UP, CRASH),
             starter("job/CatchUpJob", "} else if (latest.isAfter(due)) {", "} else if (false) {")),
+    A_LEADER_WITHOUT_ITS_SOURCE_KEEPS_THE_LEASE(
+            "Progress",
+            1,
+            Platform.H2,
+            List.of(LISTENER, CRON, LEADER_LOSES_SOURCE),
+            starter("container/ContainerSupervisor", "container.isDisconnected()", "false")),
+    A_CALL_THAT_HANGS_IS_NOT_LOGGED(
+            "Honesty",
+            1,
+            Platform.H2,
+            List.of(LISTENER, HANG),
+            starter("container/ManagedLease", "calls().warnOfHanging();", "")),
     A_RESTART_PAUSES_THE_EXECUTORS_FIRST(
             "Safety",
             1,

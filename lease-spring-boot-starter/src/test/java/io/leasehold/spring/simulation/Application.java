@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.RuntimeBeanReference;
@@ -225,8 +226,9 @@ final class Application {
             while (true) {
                 int last = reading.position().map(Integer::parseInt).orElse(0);
                 world.acknowledge(own, last);
-                worker.instance().await(own, () -> closed.get() || world.sourceDown || world.hasItem(last + 1));
-                if (closed.get() || world.sourceDown) {
+                BooleanSupplier broken = () -> closed.get() || world.sourceDown || worker.instance().sourceLost;
+                worker.instance().await(own, () -> broken.getAsBoolean() || world.hasItem(last + 1));
+                if (broken.getAsBoolean()) {
                     throw new IOException("No connection");
                 }
                 reading.handle(Integer.toString(last + 1), () -> worker.performSneakily(own, last + 1));

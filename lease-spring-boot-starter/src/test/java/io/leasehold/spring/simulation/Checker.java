@@ -21,6 +21,9 @@ final class Checker {
     /** The same after an offer, which is the delay that failing work may cause other work. */
     static final int MAX_OFFER = 15;
 
+    /** How long an instance may keep a feed whose source it alone has lost: a ttl to notice that, and a ttl for other work. */
+    static final int MAX_WITHOUT_SOURCE = 70;
+
     private final World world;
     private final Scenario scenario;
     private final History history;
@@ -52,9 +55,14 @@ final class Checker {
                 checkJob(work, attempts);
             } else {
                 checkFeed(work, attempts);
+                checkLostSource(work);
             }
         }
         checkOffers();
+        require(
+                !history.isReported("hasn't finished", 0, history.now)
+                        || history.during(Set.of(Choice.HANG, Choice.FREEZE), 0, history.now),
+                "Honesty: healthy work is reported as hanging");
         boolean warned = history.isReported("not fenced", 0, history.now);
         require(warned == (guarantee == Guarantee.UNFENCED), "Honesty: a warning of unfenced transactions: %s", warned);
     }
@@ -127,7 +135,30 @@ final class Checker {
                 attempts,
                 time -> !pauses.get(time)
                         && !history.during(Set.of(Choice.SOURCE_DOWN), time, time)
+                        && !withoutSource(work).get(time)
+                        && !(work.choice() == Choice.FOR_EACH && history.during(Set.of(Choice.HANG), time, time))
                         && IntStream.rangeClosed(1, world.newestItem(time)).anyMatch(item -> done[item] > time));
+    }
+
+    /** The loss is always reported. The work moves, unless other faults or long jobs have delayed or used up the offers. */
+    private void checkLostSource(Work work) {
+        BitSet lost = withoutSource(work);
+        for (int from = lost.nextSetBit(0); from >= 0; from = lost.nextSetBit(lost.nextClearBit(from))) {
+            int to = lost.nextClearBit(from);
+            if (to - from > MAX_WITHOUT_SOURCE) {
+                require(
+                        history.isReported(work.choice().name(), from, to)
+                                || history.during(Set.of(Choice.HANG), from, to),
+                        "Honesty: nothing reports that %s has had no source since %d",
+                        work,
+                        from);
+                require(outcomes.mayDelayOffer(from, to), "Progress: %s has stayed without a source since %d", work, from);
+            }
+        }
+    }
+
+    private BitSet withoutSource(Work work) {
+        return history.withoutSource.getOrDefault(work, new BitSet());
     }
 
     private void checkJob(Work work, List<Attempt> attempts) {

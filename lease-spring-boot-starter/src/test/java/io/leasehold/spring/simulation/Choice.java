@@ -45,7 +45,11 @@ enum Choice {
     SOURCE_DOWN(Kind.EVENT),
     THROW_CHECKED(Kind.EVENT),
     THROW_UNCHECKED(Kind.EVENT),
-    THROW_ERROR(Kind.EVENT);
+    THROW_ERROR(Kind.EVENT),
+    /** One call blocks for longer than its limit. */
+    HANG(Kind.EVENT),
+    /** The listener's container keeps running without a connection, as a client that reconnects by itself does. */
+    LEADER_LOSES_SOURCE(Kind.EVENT);
 
     enum Kind {
         WORK,

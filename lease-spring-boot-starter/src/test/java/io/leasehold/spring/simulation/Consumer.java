@@ -38,6 +38,11 @@ final class Consumer implements SmartLifecycle {
         protected @Nullable String failure() {
             return lost ? "The connection is lost" : null;
         }
+
+        @Override
+        protected boolean isDisconnected() {
+            return instance.sourceLost;
+        }
     }
 
     Consumer(Instance instance, Work queue, Application.Listener bean) {
@@ -66,7 +71,7 @@ final class Consumer implements SmartLifecycle {
                         queue,
                         () -> !connected.getAsBoolean()
                                 || world.sourceDown
-                                || world.nextMessage(queue).isPresent());
+                                || (!instance.sourceLost && world.nextMessage(queue).isPresent()));
                 if (!connected.getAsBoolean() || world.sourceDown) {
                     lost |= connected.getAsBoolean();
                     return;

@@ -78,6 +78,9 @@ final class History extends AppenderBase<ILoggingEvent> implements AutoCloseable
     /** The seconds in which an instance was entitled to begin each work. */
     final Map<Work, BitSet> led = new HashMap<>();
 
+    /** Those of them in which that instance alone had lost the work's source. */
+    final Map<Work, BitSet> withoutSource = new HashMap<>();
+
     /** When each term was first seen. */
     final Map<String, Integer> terms = new HashMap<>();
 

@@ -4,10 +4,13 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.TestClock;
+import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.state.LeaderState;
@@ -41,6 +44,7 @@ final class Instance {
     final World world;
     final Link link;
     final int started;
+    volatile boolean sourceLost;
     final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 
     private final String name;
@@ -280,6 +284,19 @@ final class Instance {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** The calls behind the gauge {@code lease.calls.hanging}. */
+    RunningCalls calls(Work work) {
+        if (work.partition() >= 0) {
+            return PartitionWiring.of(partitions()).calls();
+        }
+        return lifecycles.stream()
+                .map(ManagedLease.ACCESSOR::get)
+                .filter(managed -> managed.lease().equals(lease(work.lease())))
+                .findFirst()
+                .orElseThrow()
+                .calls();
     }
 
     LeaderLease lease(String leaseName) {

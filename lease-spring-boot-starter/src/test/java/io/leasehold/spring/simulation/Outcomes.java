@@ -22,6 +22,9 @@ final class Outcomes {
     private static final Set<Choice> MILD = Set.of(Choice.SHORT_OUTAGE, Choice.LOST_ANSWER);
     private static final Set<Choice> PLANNED = Set.of(Choice.DEPLOY, Choice.STEP_DOWN, Choice.RESTART);
 
+    private static final Set<Choice> FAILING =
+            Set.of(Choice.SOURCE_DOWN, Choice.THROW_CHECKED, Choice.THROW_UNCHECKED, Choice.THROW_ERROR);
+
     private final Scenario scenario;
     private final History history;
     private final Guarantee guarantee;
@@ -94,6 +97,15 @@ final class Outcomes {
     boolean isQuiet(int time) {
         return Stream.of(SEVERE, MILD, PLANNED)
                 .noneMatch(events -> history.during(events, time - 2 * Checker.MAX_VACANCY, time));
+    }
+
+    /** Earlier failing work may have paused the offers, and running calls delay them. */
+    boolean mayDelayOffer(int from, int to) {
+        return history.during(FAILING, 0, to)
+                || !isQuiet(from)
+                || !isQuiet(to)
+                || history.during(Set.of(Choice.HANG), from, to)
+                || scenario.works().stream().anyMatch(work -> work.duration() > Checker.MAX_IDLE);
     }
 
     boolean mayOverlap(Attempt attempt, Attempt later) {

@@ -9,6 +9,7 @@ import io.leasehold.spring.simulation.World.Trap;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -139,10 +140,28 @@ final class Simulation {
 
                 yield undoAfter(90, () -> world.sourceDown = false);
             }
+            case LEADER_LOSES_SOURCE -> cutOffFromSource();
+            case HANG -> hang(target);
             default -> setTrap(event, target, everywhere ? null : leader);
         };
         settle();
         history.faults.add(new Fault(event, from, Math.max(history.now, from + duration)));
+    }
+
+    /** Hits the leader of a feed, if there is one. */
+    private int cutOffFromSource() {
+        Work feed = works.stream().filter(Work::hasSource).findFirst().orElse(works.get(0));
+        Instance leader = Collections.max(live(), Comparator.comparing(each -> each.epochFor(feed)));
+        leader.sourceLost = true;
+        return undoAfter(Checker.MAX_WITHOUT_SOURCE + 10, () -> leader.sourceLost = false);
+    }
+
+    /** The next call of the work hangs, unless none begins within a period. */
+    private int hang(Work target) {
+        Trap trap = new Trap(Choice.HANG, target, null, 0, false);
+        world.traps.add(trap);
+        passUntil(() -> !world.traps.contains(trap), Work.JOB_PERIOD);
+        return world.traps.remove(trap) ? 0 : undoAfter(Worker.HANG, () -> {});
     }
 
     private int stepDown(LeaderLease lease) {
@@ -242,6 +261,9 @@ final class Simulation {
                 long epoch = instance.epochFor(work);
                 if (epoch > 0 && instance.isHealthy()) {
                     history.led.computeIfAbsent(work, any -> new BitSet()).set(history.now);
+                    if (instance.sourceLost && work.hasSource()) {
+                        history.withoutSource.computeIfAbsent(work, any -> new BitSet()).set(history.now);
+                    }
                     history.terms.putIfAbsent(work.lease() + " " + work.partition() + " " + epoch, history.now);
                 }
             }

@@ -34,6 +34,10 @@ record Work(Choice choice, String lease, int partition) {
         return isCron() || choice.name().contains("INTERVAL");
     }
 
+    boolean hasSource() {
+        return !isJob() && choice != Choice.FOR_EACH;
+    }
+
     boolean isCron() {
         return choice == Choice.SECOND_LEASE || choice.name().contains("CRON");
     }

@@ -11,6 +11,7 @@ import io.leasehold.spring.simulation.World.Trap;
 import io.leasehold.state.LeaderState;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.Propagation;
@@ -22,6 +23,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** The body of all work. It writes a row at its begin and at its end, and one for each call that the scenario puts in between. */
 class Worker {
     static final int ASYNC_DELAY = 2;
+
+    /** Longer than {@code lease.stuck-after}, and than twice the time of a long job. */
+    static final int HANG = 100;
 
     private final Instance instance;
     private final World world;
@@ -95,7 +99,11 @@ class Worker {
             rows.add(attempt.row("begin"));
             instance.sleep(work, work.duration() - 1);
             Optional<Trap> trap = world.spring(attempt);
-            trap.ifPresent(found -> spring(found, attempt));
+            if (trap.isPresent() && trap.get().event() == Choice.HANG) {
+                hang(attempt);
+            } else {
+                trap.ifPresent(found -> spring(found, attempt));
+            }
             callOthers(attempt);
             if (world.scenario.has(Choice.AFTER_COMMIT)) {
                 state.ifPresent(found -> instance.context.publishEvent((Runnable) () -> checkpoint(attempt, found)));
@@ -119,6 +127,17 @@ class Worker {
 
     private Optional<Lease> mainTerm() {
         return instance.lease(Work.MAIN).current();
+    }
+
+    private void hang(Attempt attempt) throws InterruptedException {
+        instance.sleep(attempt.work, HANG);
+        History history = world.history;
+        boolean logged = history.isReported("hasn't finished", attempt.begun, history.now);
+        // An instance that is frozen or shutting down doesn't look for hanging calls.
+        boolean looked = instance.isDone() && !history.during(Set.of(Choice.FREEZE), attempt.begun, history.now);
+        if (instance.calls(attempt.work).hanging() == 0 || (looked && !logged)) {
+            history.violation("Honesty: nothing reports that " + attempt + " hangs");
+        }
     }
 
     private void spring(Trap trap, Attempt attempt) {
