@@ -179,7 +179,7 @@ final class ContainerSupervisor {
             stopped();
         } else if (container.isDisconnected()) {
             disconnected();
-        } else if (state == State.DISCONNECTED) {
+        } else if (streak.isDisconnected()) {
             runs();
         } else if (state != State.RUNNING) {
             enter(State.RUNNING);
