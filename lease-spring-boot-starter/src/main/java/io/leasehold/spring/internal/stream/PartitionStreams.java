@@ -1,9 +1,9 @@
 package io.leasehold.spring.internal.stream;
 
+import io.leasehold.internal.partition.work.PartitionState;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.internal.LeaderContext;
-import io.leasehold.state.Transactions;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,13 +22,13 @@ final class PartitionStreams implements Partitions.Handler {
 
     @Override
     public void begin(Partition partition) {
-        Transactions.TermState state = (Transactions.TermState) partition.state();
+        PartitionState state = (PartitionState) partition.state();
         LeaderContext.runPartitionStart(state, () -> application.begin(partition));
         StreamOwner owner = new StreamOwner(
                 partition.state(),
                 partition.number(),
                 partition::isEnding,
-                event -> LeaderContext.runOnPartition(state, event),
+                event -> state.runAsCall(() -> LeaderContext.runOnPartition(state, event)),
                 partition::giveUp);
         for (StreamBean stream : streams.get()) {
             running.computeIfAbsent(partition, begun -> new ConcurrentHashMap<>())

@@ -276,7 +276,7 @@ class JobConfigurationTest {
         }));
         context.refresh();
 
-        context.getBean(JobConfigurer.class).warnOfMissingJobs();
+        context.getBean(JobConfigurer.class).warnOfMissingJobs(true);
 
         assertThat(log).contains("The runs of the jobs [job.run] aren't recorded or caught up");
     }
