@@ -108,10 +108,11 @@ final class ConditionProbe {
 
     /**
      * Replaces the spare object, and returns the If-Match value that the server accepted. Without this step, a server
-     * that refuses every write would pass. A failure is inconclusive, because a retry is safe.
+     * that refuses every write would pass. A failure is no final verdict, because a retry is safe.
      */
     private String replaceSpare() throws IOException, InterruptedException {
         String etag = spareEtag();
+        String first = etag;
         boolean withoutQuotes = false;
         for (int attempt = 0; attempt < REPLACE_ATTEMPTS; attempt++) {
             String condition = withoutQuotes ? unquoted(etag) : etag;
@@ -125,9 +126,13 @@ final class ConditionProbe {
             }
             etag = now;
         }
-        throw new IOException("the server refuses to replace " + requests.location(spare)
-                + " although If-Match names its ETag, with or without quotes. If this persists, check that no proxy"
-                + " changes ETags, or use a server that supports If-Match on PutObject");
+        if (!etag.equals(first)) {
+            throw new IOException("other instances keep replacing the probe's object " + requests.location(spare));
+        }
+        throw new LeaseConfigurationException(
+                "The server refuses to replace " + requests.location(spare)
+                        + " although If-Match names its ETag, with or without quotes.",
+                "Check that no proxy changes ETags, or use a server that supports If-Match on PutObject.");
     }
 
     private static String unquoted(String etag) {

@@ -3,7 +3,10 @@ package io.leasehold.s3;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -13,6 +16,13 @@ final class S3Errors {
             "Allow s3:GetObject and s3:PutObject for the objects below the prefix, and"
                     + " s3:ListBucket for the bucket. With SSE-KMS, also allow kms:GenerateDataKey and kms:Decrypt."
                     + " For a directory bucket, allow s3express:CreateSession instead.";
+
+    /** The statuses with which a server or a proxy rejects the request itself. */
+    private static final Set<Integer> REJECTIONS = Set.of(400, 403, 405, 411, 501);
+
+    /** The codes that have such a status, although the same request can succeed later. */
+    private static final Pattern TEMPORARY =
+            Pattern.compile("Timeout|Throttl|SlowDown|LimitExceeded|Quota|Skewed|RequestExpired|IncompleteBody|BadDigest");
 
     private S3Errors() {}
 
@@ -29,6 +39,27 @@ final class S3Errors {
     /** Whether a write collided with another operation on its object. Servers have several codes for that. */
     static boolean isBusy(S3Exception e) {
         return e.statusCode() == 409;
+    }
+
+    /** Whether a write was refused for lack of a checksum. AWS has no error code for that, only a message. */
+    static boolean demandsMd5(S3Exception e) {
+        return e.statusCode() == 400 && describe(e).toUpperCase(Locale.ROOT).contains("MD5");
+    }
+
+    /** Like {@link #explain}, but any lasting refusal is a misconfiguration, because no instance could ever lead. */
+    static RuntimeException explainWrite(S3Exception e, String bucket, String location) {
+        RuntimeException explained = explain(e, "PutObject", bucket, location);
+        if (explained instanceof LeaseConfigurationException
+                || !REJECTIONS.contains(e.statusCode())
+                || TEMPORARY.matcher(code(e)).find()) {
+            return explained;
+        }
+        return new LeaseConfigurationException(
+                "The bucket refuses writes: PutObject for " + location + " failed with " + describe(e) + ".",
+                "Change the setting of the bucket, its encryption key or the proxy that causes this, or use another"
+                        + " bucket (lease.s3.bucket). If the server rejects the SDK's checksums, set"
+                        + " AWS_REQUEST_CHECKSUM_CALCULATION=when_required.",
+                e);
     }
 
     static IOException stillBusy(S3Exception e, Duration timeout) {

@@ -1,10 +1,14 @@
 package io.leasehold.s3;
 
+import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -23,6 +27,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
@@ -54,6 +59,9 @@ final class S3Requests {
     private final TimeLimit limit;
     private final AwsRequestOverrideConfiguration readOverrides;
     private final AwsRequestOverrideConfiguration writeOverrides;
+
+    /** Object Lock demands a checksum. Directory buckets refuse Content-MD5, so it is sent only on demand. */
+    private volatile boolean sendsMd5;
 
     S3Requests(S3Client client, S3Stores.Options options, TimeLimit limit) {
         this.client = client;
@@ -135,28 +143,47 @@ final class S3Requests {
                 .overrideConfiguration(writeOverrides)
                 .build();
         try {
-            return requireEtag(retryWhileBusy(() -> client.putObject(request, RequestBody.fromBytes(bytes)))
-                    .eTag());
+            return requireEtag(write(request, bytes).eTag());
         } catch (S3Exception e) {
             if (S3Errors.isFalseCondition(e)) {
                 return null;
             }
-            throw S3Errors.explain(e, "PutObject", bucket, location(key));
+            throw S3Errors.explainWrite(e, bucket, location(key));
         }
     }
 
     /** All attempts share one timeout, and none begins after it. */
-    private <T> T retryWhileBusy(Callable<T> write) throws IOException, InterruptedException {
+    private PutObjectResponse write(PutObjectRequest request, byte[] bytes) throws IOException, InterruptedException {
         CountDownLatch givenUp = new CountDownLatch(1);
         AtomicReference<@Nullable S3Exception> busy = new AtomicReference<>();
         try {
-            return limit.run(() -> repeat(write, busy::set, givenUp));
+            return limit.run(() -> repeat(() -> send(request, bytes, givenUp), busy::set, givenUp));
         } catch (TimeLimit.Exceeded e) {
             S3Exception last = busy.get();
             throw last == null ? e : S3Errors.stillBusy(last, timeout);
         } finally {
             givenUp.countDown();
         }
+    }
+
+    private PutObjectResponse send(PutObjectRequest request, byte[] bytes, CountDownLatch givenUp)
+            throws NoSuchAlgorithmException {
+        if (!sendsMd5) {
+            try {
+                return client.putObject(request, RequestBody.fromBytes(bytes));
+            } catch (S3Exception e) {
+                if (!S3Errors.demandsMd5(e)) {
+                    throw e;
+                }
+                sendsMd5 = true;
+                if (givenUp.getCount() == 0) {
+                    throw e;
+                }
+            }
+        }
+        String md5 = Base64.getEncoder()
+                .encodeToString(MessageDigest.getInstance("MD5").digest(bytes));
+        return client.putObject(request.toBuilder().contentMD5(md5).build(), RequestBody.fromBytes(bytes));
     }
 
     private static <T> T repeat(Callable<T> write, Consumer<S3Exception> onBusy, CountDownLatch givenUp)
@@ -225,9 +252,11 @@ final class S3Requests {
         }
     }
 
-    private static String requireEtag(@Nullable String etag) throws IOException {
+    private static String requireEtag(@Nullable String etag) {
         if (etag == null || etag.isBlank()) {
-            throw new IOException("the server's reply has no ETag, which conditional writes need");
+            throw new LeaseConfigurationException(
+                    "The server's reply has no ETag, which conditional writes need.",
+                    "Check that no proxy removes the header, or use another server.");
         }
         return etag;
     }

@@ -31,12 +31,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.Bucket;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
+import software.amazon.awssdk.services.s3.model.ObjectLockEnabled;
+import software.amazon.awssdk.services.s3.model.ObjectLockRetentionMode;
 
 /** Buckets, permissions and limits on a real SeaweedFS. */
 @Tag("servers")
@@ -224,6 +227,34 @@ class S3BucketTest {
         LeaderLease second = start(stores(ADMIN, name));
         assertThat(second.requireEpoch()).isEqualTo(2);
         assertThat(stores(ADMIN, name).state(name).snapshot()).isEqualTo(Map.of("orders", "1"));
+    }
+
+    @Test
+    void aBucketWithObjectLockHandsOverTheStateAndKeepsEachVersion() {
+        server.client().createBucket(request -> request.bucket(name).objectLockEnabledForBucket(true));
+        server.client()
+                .putObjectLockConfiguration(request -> request.bucket(name)
+                        .objectLockConfiguration(lock -> lock.objectLockEnabled(ObjectLockEnabled.ENABLED)
+                                .rule(rule -> rule.defaultRetention(retention -> retention
+                                        .mode(ObjectLockRetentionMode.GOVERNANCE)
+                                        .days(1)))));
+        S3Client client = SeaweedServer.clientBuilder(server.port(), ADMIN)
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .build();
+        clients.add(client);
+        S3Stores.Options options = new S3Stores.Options(name, "", TIMEOUT);
+
+        LeaderLease first = start(S3Stores.of(client, options));
+        first.state().commit("orders", "1");
+        time.pass(SteppedLeases.RENEW);
+        first.close();
+        LeaderLease second = start(S3Stores.of(client, options));
+
+        assertThat(second.requireEpoch()).isEqualTo(2);
+        assertThat(second.state().entries()).isEqualTo(Map.of("orders", "1"));
+        assertThat(client.listObjectVersions(request -> request.bucket(name).prefix("leases/"))
+                        .versions())
+                .hasSizeGreaterThanOrEqualTo(4);
     }
 
     @ParameterizedTest

@@ -30,11 +30,14 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.utils.Md5Utils;
 
 /** One bucket in memory, on the loopback address. Its ETags aren't hashes, as with SSE-KMS. It misbehaves on request. */
 public final class FakeS3 implements AutoCloseable {
     public static final String BUCKET = "leases";
     static final int PAGE = 2;
+    static final String CHECKSUM_REQUIRED =
+            "Content-MD5 OR x-amz-checksum- HTTP header is required for Put Object requests with Object Lock parameters";
 
     /** A way to get conditional writes wrong. */
     public enum Defect {
@@ -52,14 +55,22 @@ public final class FakeS3 implements AutoCloseable {
         /** A directory bucket lists only prefixes that end in a slash, and not in ascending order. */
         LISTS_DIRECTORIES,
         /** A policy with a condition on {@code s3:prefix} that allows only the names of one lease. */
-        DENIES_DIRECTORIES
+        DENIES_DIRECTORIES,
+        /** Object Lock with a default retention: a write needs a checksum. */
+        LOCKS_OBJECTS,
+        /** A directory bucket refuses {@code Content-MD5}. */
+        REFUSES_MD5
     }
 
     private record Stored(String text, String etag) {}
 
     private record Reply(int status, String body, @Nullable String etag) {
         static Reply error(int status, String code) {
-            return new Reply(status, "<Error><Code>" + code + "</Code><Message>Refused</Message></Error>", null);
+            return error(status, code, "Refused");
+        }
+
+        static Reply error(int status, String code, String message) {
+            return new Reply(status, "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>", null);
         }
     }
 
@@ -124,6 +135,10 @@ public final class FakeS3 implements AutoCloseable {
     /** Answers the requests that begin with a text, such as {@code PUT leases/}, with an error. */
     public synchronized void refuse(String start, int status, String code) {
         fault = new Fault(request -> request.startsWith(start), Reply.error(status, code), false);
+    }
+
+    synchronized void refuse(String start, int status, String code, String message) {
+        fault = new Fault(request -> request.startsWith(start), Reply.error(status, code, message), false);
     }
 
     /** Executes the next write, but answers it with an error. */
@@ -199,6 +214,11 @@ public final class FakeS3 implements AutoCloseable {
     }
 
     private Reply write(String key, Headers headers, String body) {
+        String text = headers.containsKey("x-amz-decoded-content-length") ? unchunked(body) : body;
+        Reply badChecksum = checkChecksum(headers, text);
+        if (badChecksum != null) {
+            return badChecksum;
+        }
         Stored stored = objects.get(key);
         String ifMatch = headers.getFirst("If-Match");
         if (ifMatch != null && stored == null && !defects.contains(Defect.CREATES_IN_SPITE_OF_IF_MATCH)) {
@@ -207,8 +227,21 @@ public final class FakeS3 implements AutoCloseable {
         if (stored != null && refuses(stored, ifMatch, headers.containsKey("If-None-Match"))) {
             return Reply.error(412, "PreconditionFailed");
         }
-        put(key, headers.containsKey("x-amz-decoded-content-length") ? unchunked(body) : body);
+        put(key, text);
         return new Reply(200, "", read(key).etag());
+    }
+
+    private @Nullable Reply checkChecksum(Headers headers, String text) {
+        String md5 = headers.getFirst("Content-MD5");
+        if (md5 == null) {
+            return quirks.contains(Quirk.LOCKS_OBJECTS) && !headers.containsKey("x-amz-sdk-checksum-algorithm")
+                    ? Reply.error(400, "InvalidRequest", CHECKSUM_REQUIRED)
+                    : null;
+        }
+        if (quirks.contains(Quirk.REFUSES_MD5)) {
+            return Reply.error(501, "NotImplemented", "This bucket does not support Content Md5 header.");
+        }
+        return md5.equals(Md5Utils.md5AsBase64(text.getBytes(UTF_8))) ? null : Reply.error(400, "BadDigest");
     }
 
     private boolean refuses(Stored stored, @Nullable String ifMatch, boolean ifNoneMatch) {
