@@ -4,10 +4,13 @@ import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.http.HttpClient;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.HttpResponse;
 import io.fabric8.kubernetes.client.http.Interceptor;
+import io.fabric8.kubernetes.client.utils.HttpClientUtils;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.fabric8.kubernetes.client.utils.TokenRefreshInterceptor;
 import io.leasehold.internal.SuspendableClient;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.store.ConditionalLeaseStore;
@@ -22,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +124,10 @@ public final class KubernetesStores implements Closeable {
      * @throws IllegalStateException if neither the options nor the client name a namespace
      */
     public static KubernetesStores of(KubernetesClient application, KubernetesStores.Options options) {
+        return of(application, options, System::nanoTime);
+    }
+
+    static KubernetesStores of(KubernetesClient application, Options options, LongSupplier nanoTime) {
         String namespace = options.namespace() != null ? options.namespace() : application.getNamespace();
         if (namespace == null || namespace.isBlank()) {
             throw new IllegalStateException(
@@ -140,12 +148,19 @@ public final class KubernetesStores implements Closeable {
         // In the builder, this flag would add the current context's credentials. Here it only enables token refresh.
         config.setAutoConfigure(original.getAutoConfigure());
         RetryAfter retryAfter = new RetryAfter();
-        Supplier<KubernetesClient> factory = () -> new KubernetesClientBuilder()
-                .withConfig(config)
-                .withHttpClientBuilderConsumer(
-                        http -> http.addOrReplaceInterceptor(RetryAfter.class.getName(), retryAfter))
-                .build();
+        Supplier<KubernetesClient> factory = () -> newClient(config, retryAfter, nanoTime);
         return new KubernetesStores(factory, namespace, options.timeout().multipliedBy(2), retryAfter);
+    }
+
+    private static KubernetesClient newClient(Config config, RetryAfter retryAfter, LongSupplier nanoTime) {
+        HttpClient.Factory factory = HttpClientUtils.getHttpClientFactory();
+        TokenRefresh tokens = new TokenRefresh(config, factory, nanoTime);
+        return new KubernetesClientBuilder()
+                .withConfig(config)
+                .withHttpClientFactory(factory)
+                .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor(TokenRefreshInterceptor.NAME, tokens)
+                        .addOrReplaceInterceptor(RetryAfter.class.getName(), retryAfter))
+                .build();
     }
 
     /**
