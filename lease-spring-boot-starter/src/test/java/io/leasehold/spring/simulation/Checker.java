@@ -171,7 +171,7 @@ final class Checker {
             List<Attempt> runs = attempts.stream()
                     .filter(attempt -> !outcomes.mustBeRetried(attempt))
                     .toList();
-            checkIdle(work, attempts, time -> nextRun(work, runs, time) <= time);
+            checkIdle(work, attempts, time -> nextRun(work, runs, time) <= time && !outcomes.hasFailedToBegin(work, time));
         }
         List<Attempt> complete = attempts.stream().filter(outcomes::isComplete).toList();
         for (int i = 0; i < complete.size(); i++) {

@@ -78,6 +78,16 @@ final class Outcomes {
         return run.work.catchesUp() && !isComplete(run) && !failsByItself(run) && !failedElsewhere;
     }
 
+    /** Without catchUp, a run whose transaction can't begin in an outage is counted as failed, and the job waits for its next time. */
+    boolean hasFailedToBegin(Work job, int time) {
+        return !job.catchesUp()
+                && history.faults.stream()
+                        .filter(fault -> fault.event() == Choice.SHORT_OUTAGE)
+                        .anyMatch(fault -> fault.from() <= time
+                                && time <= fault.to() + Work.JOB_PERIOD
+                                && history.isReported("METER the job " + job + ".run", fault.from(), fault.to()));
+    }
+
     /** The back-off doubles, so the pause after a failed item can be as long as the time since the last good one. */
     BitSet pauses(List<Attempt> attempts) {
         BitSet pauses = new BitSet();
