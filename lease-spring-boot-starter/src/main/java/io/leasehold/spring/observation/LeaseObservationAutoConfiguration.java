@@ -2,6 +2,9 @@ package io.leasehold.spring.observation;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.stream.EventObserver;
+import io.leasehold.spring.internal.stream.Streams;
+import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -12,8 +15,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 
 /**
- * Reports the operations of all leases to the application's {@link ObservationRegistry}. If the application has a meter
- * registry, Spring Boot also records them as timers.
+ * Reports the operations of all leases and the events of all streams to the application's {@link ObservationRegistry}.
+ * If the application has a meter registry, Spring Boot also records them as timers.
  */
 @AutoConfiguration(
         after = LeaseAutoConfiguration.class,
@@ -22,7 +25,6 @@ import org.springframework.context.annotation.Lazy;
             "org.springframework.boot.actuate.autoconfigure.observation.ObservationAutoConfiguration"
         })
 @ConditionalOnClass(ObservationRegistry.class)
-@ConditionalOnBean(LeaderLease.class)
 final class LeaseObservationAutoConfiguration {
 
     LeaseObservationAutoConfiguration() {}
@@ -31,7 +33,7 @@ final class LeaseObservationAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    @ConditionalOnBean(ObservationRegistry.class)
+    @ConditionalOnBean({ObservationRegistry.class, LeaderLease.class})
     @SuppressWarnings("deprecation")
     LeaseObservations leaseObservations(
             ObjectProvider<LeaderLease> leases,
@@ -40,5 +42,17 @@ final class LeaseObservationAutoConfiguration {
         LeaseObservations observations = new LeaseObservations(registry, convention.getIfAvailable());
         leases.stream().forEach(lease -> lease.addObserver(observations));
         return observations;
+    }
+
+    /** An application with only partitions has streams, but no {@link LeaderLease}. */
+    @Bean
+    @ConditionalOnMissingBean
+    @ConditionalOnBean({ObservationRegistry.class, Streams.class})
+    EventObserver leaseStreamObservations(ObservationRegistry registry) {
+        return (lease, stream, event) -> Observation.createNotStarted("lease.stream.event", registry)
+                .contextualName("event " + stream)
+                .lowCardinalityKeyValue("name", lease)
+                .lowCardinalityKeyValue("stream", stream)
+                .observe(event);
     }
 }

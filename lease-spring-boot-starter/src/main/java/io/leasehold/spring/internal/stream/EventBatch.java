@@ -31,10 +31,8 @@ record EventBatch<E>(
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
 
+    /** @param events at least one */
     void handle(List<E> events) {
-        if (events.isEmpty()) {
-            return;
-        }
         E last = events.get(events.size() - 1);
         String next = Objects.requireNonNull(position.apply(last), "The event has no position");
         Exception failure = attempt(next, () -> events.forEach(work));

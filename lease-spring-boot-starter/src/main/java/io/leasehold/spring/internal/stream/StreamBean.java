@@ -23,7 +23,7 @@ final class StreamBean {
      * @param names the names of all streams
      * @param readers creates the thread of each reading
      */
-    record Setup(Set<String> names, LeaseRuntime runtime, ThreadFactory readers) {}
+    record Setup(Set<String> names, LeaseRuntime runtime, ThreadFactory readers, EventObserver observer) {}
 
     final String name;
     final String key;

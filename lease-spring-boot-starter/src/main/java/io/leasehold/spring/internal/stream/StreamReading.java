@@ -118,13 +118,22 @@ final class StreamReading implements LeaderStream.Reading {
 
     @Override
     public void handle(String position, Runnable work) {
-        runEvent(() -> commit(position, work));
+        runEvent(() -> observe(() -> commit(position, work)));
     }
 
     @Override
     public <E> void handle(
             List<E> events, Function<E, String> position, Consumer<E> work, BiConsumer<E, Exception> setAside) {
-        runEvent(() -> new EventBatch<>(this, description, position, work, setAside).handle(List.copyOf(events)));
+        EventBatch<E> batch = new EventBatch<>(this, description, position, work, setAside);
+        runEvent(() -> {
+            if (!events.isEmpty()) {
+                observe(() -> batch.handle(List.copyOf(events)));
+            }
+        });
+    }
+
+    private void observe(Runnable event) {
+        bean.setup.observer().observe(bean.lease.name(), bean.name, event);
     }
 
     /** Runs one transaction of the current event or batch. */

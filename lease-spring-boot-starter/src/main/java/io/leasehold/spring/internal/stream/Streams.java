@@ -55,7 +55,8 @@ public final class Streams implements SmartInitializingSingleton, DisposableBean
             return;
         }
         StreamLeases resolver = new StreamLeases(beans, leases.get(), partitioned);
-        StreamBean.Setup setup = new StreamBean.Setup(Set.copyOf(names), runtime, readers());
+        EventObserver observer = beans.getBeanProvider(EventObserver.class).getIfAvailable(() -> EventObserver.NONE);
+        StreamBean.Setup setup = new StreamBean.Setup(Set.copyOf(names), runtime, readers(), observer);
         streams = names.stream().map(name -> create(name, resolver, setup)).toList();
         runtime.repeat(() -> streams.forEach(StreamBean::poll), LeaseRuntime.POLL_INTERVAL, destroyed);
     }

@@ -623,7 +623,8 @@ class StreamRunnerTest {
                             }
                             Workers.SHARED.execute(task);
                         }),
-                        Workers.daemons("test")));
+                        Workers.daemons("test"),
+                        EventObserver.NONE));
     }
 
     private Running start(StreamBean bean, Consumer<Runnable> admit) {
