@@ -95,13 +95,15 @@ class FromShedLockTest {
         assertThat(night(standby, reordered, leader)).containsExactly(leader);
     }
 
-    /** In that mode ShedLock locks only the tasks that it recognizes, and the starter wraps those of its jobs. */
+    /** In that mode ShedLock takes the lock of the method that the scheduler's task names. */
     @Test
-    void withTheSchedulerProxyTheLeaderIgnoresTheLock() {
+    void withTheSchedulerProxyOnlyTheLeaderCompetesForTheLock() {
         Instance old = start(Release.OLD);
         Instance leader = start(Release.BOTH_WITH_SCHEDULER_PROXY).awaitLead();
+        Instance standby = start(Release.BOTH_WITH_SCHEDULER_PROXY);
 
-        assertThat(overlappingNight(old, leader)).containsExactly(old, leader);
+        assertThat(overlappingNight(old, leader)).containsExactly(old);
+        assertThat(night(standby, leader, old)).containsExactly(leader);
     }
 
     @ParameterizedTest

@@ -103,7 +103,7 @@ final class JobScheduler implements TaskScheduler {
             Function<Parts, ScheduledJob> withoutCatchUp) {
         JobMethod method = schedules.method();
         Admission lease = Objects.requireNonNull(method.lease()).get();
-        JobTask task = new JobTask(springTask, method);
+        JobTask task = new JobTask(springTask, method, lease);
         Clock clock = clockOf(task);
         Schedule schedule = times.apply(clock);
         Duration catchUp = method.catchUp();

@@ -1,14 +1,17 @@
 package io.leasehold.spring.internal.job;
 
+import io.leasehold.spring.internal.Admission;
 import java.lang.reflect.Method;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
-import org.springframework.scheduling.SchedulingAwareRunnable;
 
 /** Runs Spring's task of a job, and attaches a {@link ScheduledRun} to the method call that it makes. Thread-safe. */
 final class JobTask {
@@ -19,10 +22,12 @@ final class JobTask {
 
     private final Runnable task;
     private final JobMethod job;
+    private final Admission lease;
 
-    JobTask(Runnable task, JobMethod job) {
+    JobTask(Runnable task, JobMethod job, Admission lease) {
         this.task = task;
         this.job = job;
+        this.lease = lease;
         advise(job);
     }
 
@@ -49,6 +54,10 @@ final class JobTask {
     }
 
     void run(ScheduledRun run) {
+        if (skips(run)) {
+            lease.countSkippedCall();
+            return;
+        }
         PENDING.set(new Call(job, run));
         try {
             task.run();
@@ -60,24 +69,42 @@ final class JobTask {
         }
     }
 
-    /** A task for the scheduler, with the qualifier and the name of Spring's task. */
+    /** Asks before the advice does, because Spring's task would observe a skipped call as a successful run. */
+    private boolean skips(ScheduledRun run) {
+        if (isStandby()) {
+            return true;
+        }
+        CompletableFuture<Void> otherRun = endOfRunningCall();
+        if (otherRun != null) {
+            run.yieldTo(otherRun);
+        }
+        return otherRun != null;
+    }
+
+    private boolean isStandby() {
+        return !lease.isOpen() || lease.isEnding();
+    }
+
+    private @Nullable CompletableFuture<Void> endOfRunningCall() {
+        Object target = AopProxyUtils.getSingletonTarget(job.bean());
+        if (target != null && job.bean() instanceof Advised proxy) {
+            for (Advisor advisor : proxy.getAdvisors()) {
+                if (advisor.getAdvice() instanceof RunningCalls calls) {
+                    return calls.endOfCall(target, job.method());
+                }
+            }
+        }
+        return null;
+    }
+
+    /** A task for the scheduler, with the method, the qualifier and the name of Spring's task. */
     Runnable forScheduler(Runnable action) {
-        return new SchedulingAwareRunnable() {
-            @Override
-            public void run() {
-                action.run();
-            }
+        return forScheduler(action, () -> false);
+    }
 
-            @Override
-            public @Nullable String getQualifier() {
-                return task instanceof SchedulingAwareRunnable aware ? aware.getQualifier() : null;
-            }
-
-            @Override
-            public String toString() {
-                return task.toString();
-            }
-        };
+    /** @param isSpent whether the action no longer calls the method */
+    Runnable forScheduler(Runnable action, BooleanSupplier isSpent) {
+        return new JobRunnable(job, task, () -> isStandby() || isSpent.getAsBoolean(), action);
     }
 
     private static final class ScheduledCalls extends StaticMethodMatcherPointcutAdvisor {

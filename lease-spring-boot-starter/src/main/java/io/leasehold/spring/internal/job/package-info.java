@@ -10,7 +10,8 @@
  *   <li>When a term begins, {@code ManagedLease.onAcquired} calls each job's {@code onTerm}, through {@code LeaseJobs}.
  *       A {@code CatchUpJob} plans its first run there.
  *   <li>The scheduler calls the job. Each time has a {@code ScheduledRun}. {@code CronJob.run} is the simplest case.
- *   <li>{@code JobTask.run} calls the bean's proxy, and attaches the run to that invocation.
+ *   <li>{@code JobTask.run} skips the run early if it can, so that Spring doesn't observe it. Otherwise it calls the
+ *       bean's proxy, and attaches the run to that invocation.
  *   <li>{@code LeaderOnlyAdvice.invoke}, in the package {@code leaderonly}, asks {@code Admission} whether the call may
  *       begin. It skips the call on a standby, if another call has its permit from {@code JobPermits}, or if
  *       {@code ScheduledRun.isObsolete}.
