@@ -296,3 +296,16 @@ tests:
               summary: 'Partition 7 of feeds has a problem on b: checkpoints_lost.'
               look_at: The instance's health, which has the cause. lease_partitions_problems counts all its problems.
               action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.
+
+  - name: A term expires after unverified renewals, all before the instance's first scrape
+    interval: 1m
+    input_series:
+      - { series: 'lease_transitions_total{name="orders",instance="a",reason="expired"}', values: '_x2 1x15' }
+      - { series: 'lease_renew_unverified{name="orders",instance="a"}', values: '_x2 3x15' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="LeaseRenewalsFail",name="orders",instance="a"}', value: 1 }
+          - { labels: '{alertname="LeaseRenewalsUnverified",name="orders",instance="a"}', value: 1 }
+      - { expr: *firing, eval_time: 13m }

@@ -9,7 +9,11 @@ tests:
       - { series: 'lease_job_overdue_seconds{name="orders",task="reports.send",instance="a"}', values: '0+60x20 NaN+0x4 stale' }
       - { series: 'lease_job_overdue_seconds{name="orders",task="reports.send",instance="b"}', values: 'NaN+0x22 1380+60x7 0x20' }
     promql_expr_test:
-      - { expr: &firing 'count by (alertname, name, task, stream, instance) (ALERTS{alertstate="firing"})', eval_time: 15m }
+      - { expr: &firing 'count by (alertname, name, task, stream, instance) (ALERTS{alertstate="firing"})', eval_time: 8m }
+      - expr: *firing
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="LeaseJobOverdue",name="orders",task="reports.send"}', value: 1 }
       - expr: *firing
         eval_time: 16m
         exp_samples:
@@ -28,10 +32,10 @@ tests:
           - { labels: '{alertname="LeaseJobOverdue",name="orders",task="reports.send"}', value: 1 }
       - { expr: *firing, eval_time: 36m }
 
-  - name: A run is ten minutes late, and a standby knows nothing
+  - name: A run is eight minutes late, and a standby knows nothing
     interval: 1m
     input_series:
-      - { series: 'lease_job_overdue_seconds{name="orders",task="reports.send",instance="a"}', values: '0+60x10 0x10' }
+      - { series: 'lease_job_overdue_seconds{name="orders",task="reports.send",instance="a"}', values: '0+60x8 0x12' }
       - { series: 'lease_job_overdue_seconds{name="orders",task="reports.send",instance="b"}', values: 'NaN+0x20' }
     promql_expr_test:
       - { expr: *firing, eval_time: 10m }
@@ -85,9 +89,9 @@ tests:
       - { series: 'lease_stream_handled_total{name="orders",stream="feed",instance="b"}', values: '0x51' }
       - { series: 'lease_stream_readings{name="orders",stream="feed",instance="b"}', values: '0x51' }
     promql_expr_test:
-      - { expr: *firing, eval_time: 14m }
+      - { expr: *firing, eval_time: 6m }
       - expr: *firing
-        eval_time: 18m
+        eval_time: 10m
         exp_samples:
           - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
       - expr: *firing
@@ -106,7 +110,11 @@ tests:
       - { series: 'lease_stream_failing{name="orders",stream="feed",instance="b"}', values: '0x14 1x14 0x10' }
       - { series: 'lease_stream_silence_seconds{name="orders",stream="feed",instance="b"}', values: 'NaN+0x14 0+60x4 0+60x4 0+60x4 1x10' }
     promql_expr_test:
-      - { expr: *firing, eval_time: 14m }
+      - { expr: *firing, eval_time: 6m }
+      - expr: *firing
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
       - expr: *firing
         eval_time: 21m
         exp_samples:
@@ -129,7 +137,11 @@ tests:
       - { series: 'lease_stream_readings{name="orders",stream="feed",instance="b"}', values: '0x24 1x25' }
       - { series: 'lease_stream_silence_seconds{name="orders",stream="feed",instance="b"}', values: 'NaN+0x24 0+60x25' }
     promql_expr_test:
-      - { expr: *firing, eval_time: 20m }
+      - { expr: *firing, eval_time: 10m }
+      - expr: *firing
+        eval_time: 11m
+        exp_samples:
+          - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
       - expr: *firing
         eval_time: 27m
         exp_samples:
@@ -152,9 +164,9 @@ tests:
       - { series: 'lease_stream_silence_seconds{name="orders",stream="feed",instance="a"}', values: '0+60x29 1x10' }
       - { series: 'lease_stream_failing{name="orders",stream="feed",instance="a"}', values: '0x4 1x24 0x10' }
     promql_expr_test:
-      - { expr: *firing, eval_time: 19m }
+      - { expr: *firing, eval_time: 10m }
       - expr: *firing
-        eval_time: 21m
+        eval_time: 11m
         exp_samples:
           - { labels: '{alertname="LeaseStreamFails",name="orders",stream="feed"}', value: 1 }
       - { expr: *firing, eval_time: 31m }

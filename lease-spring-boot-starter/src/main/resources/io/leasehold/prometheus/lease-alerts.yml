@@ -1,20 +1,33 @@
 # Alerts for every lease, whatever its name. Name this file under rule_files in prometheus.yml.
 #
-# A lease is identified by its name and, in Kubernetes, by its namespace. If one Prometheus server watches several environments
-# in which leases have the same names, add the label of the environment to each "by".
+# A lease is identified by its name, its scrape job and, in Kubernetes, its namespace. If only another label tells your
+# environments apart, add it to each "by" and "on". If several jobs scrape one application, see monitoring.md.
+#
+# increase() misses what a counter had counted before its first scrape. "x unless last_over_time(x[1d] offset ...)" adds that.
 groups:
   - name: leasehold
     rules:
       # Covers every lease seen in the last day, even if its instances are gone. Fires unless an instance leads or has
       # led recently. Past leaders are sampled once a minute, so the limit has 60 extra seconds.
+      # The last two cases are parts of an application whose leader is in another scrape job: healthy standbys that see
+      # the epoch of that leader, and instances that are no candidates.
       - alert: LeaseHasNoLeader
         expr: |
-          max by (namespace, name) (max_over_time(lease_ttl_seconds[1d]))
+          max by (namespace, job, name) (max_over_time(lease_ttl_seconds[1d]))
             unless
-          max by (namespace, name) (lease_role) == 1
+          max by (namespace, job, name) (lease_role) == 1
             unless
-          time() - max by (namespace, name) (max_over_time((lease_role * time())[1d:1m]))
-            <= 60 + 2 * max by (namespace, name) (max_over_time(lease_ttl_seconds[1d]))
+          time() - max by (namespace, job, name) (max_over_time((lease_role * time())[1d:1m]))
+            <= 60 + 2 * max by (namespace, job, name) (max_over_time(lease_ttl_seconds[1d]))
+            unless on (namespace, job, name)
+          (
+            count_values by (namespace, job, name) ("epoch", lease_epoch and lease_standby == 1)
+              and on (namespace, name, epoch)
+            count_values by (namespace, name) ("epoch", lease_epoch and lease_role == 1)
+              or
+            max by (namespace, job, name) (max_over_time(lease_role[1d]) + max_over_time(lease_standby[1d])) == 0
+              and on (namespace, name) lease_role == 1
+          )
         for: 1m
         labels:
           severity: critical
@@ -25,7 +38,7 @@ groups:
 
       # After a hand-over, Prometheus sees the old leader until it scrapes that instance again.
       - alert: LeaseHasTwoLeaders
-        expr: sum by (namespace, name) (lease_role) > 1
+        expr: sum by (namespace, job, name) (lease_role) > 1
         for: 5m
         labels:
           severity: critical
@@ -37,7 +50,14 @@ groups:
       - alert: LeaseRenewalsFail
         expr: |
           max_over_time(lease_since_confirmed_seconds[10m]) > lease_ttl_seconds / 2
-          or sum without (reason) (increase(lease_transitions_total{reason=~"unconfirmed|expired"}[10m])) > 0
+            or
+          sum without (reason) (
+            (
+              lease_transitions_total{reason=~"unconfirmed|expired"}
+                unless last_over_time(lease_transitions_total{reason=~"unconfirmed|expired"}[1d] offset 10m)
+            )
+              or increase(lease_transitions_total{reason=~"unconfirmed|expired"}[10m])
+          ) > 0
         labels:
           severity: warning
         annotations:
@@ -48,7 +68,12 @@ groups:
       # The gauge falls only at a restart, so increase() applies. It also finds outages between two scrapes. The streak covers
       # an outage that began before the first scrape.
       - alert: LeaseRenewalsUnverified
-        expr: increase(lease_renew_unverified[10m]) >= 2 or lease_renew_unverified_streak >= 2
+        expr: |
+          increase(lease_renew_unverified[10m]) >= 2
+            or
+          lease_renew_unverified >= 2 unless last_over_time(lease_renew_unverified[1d] offset 10m)
+            or
+          lease_renew_unverified_streak >= 2
         labels:
           severity: warning
         annotations:
@@ -57,7 +82,11 @@ groups:
           action: Repair the store or the connection to it. A leader that can't verify a renewal steps down within the ttl.
 
       - alert: LeaseCommitsFail
-        expr: increase(lease_commits_total{outcome!="acknowledged"}[10m]) > 0
+        expr: |
+          increase(lease_commits_total{outcome!="acknowledged"}[10m]) > 0
+            or
+          lease_commits_total{outcome!="acknowledged"} > 0
+            unless last_over_time(lease_commits_total{outcome!="acknowledged"}[1d] offset 10m)
         labels:
           severity: warning
         annotations:
@@ -80,12 +109,23 @@ groups:
           look_at: The instance's health, which names them, and its log.
           action: Repair the connection to the broker. Restart the instance if that doesn't start them.
 
+      # With the default lease.stuck-after, this fires eight minutes after the call's last progress.
+      - alert: LeaseWorkHangs
+        expr: lease_calls_hanging > 0
+        for: 7m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} calls for {{ $labels.name }} on {{ $labels.instance }} neither finish nor commit.'
+          look_at: The instance's log, which names each call and shows the stack of its thread.
+          action: Restart the instance, and give the blocking call a timeout. If the work only takes long, raise lease.stuck-after or the method's stuckAfter.
+
       # Epochs also count the terms of instances that ended before Prometheus saw them. An instance that has just started knows
       # no epoch yet, and one that can't read the lease knows an old one.
       - alert: LeaseChangesHandsOften
         expr: |
-          max by (namespace, name) (max_over_time(lease_epoch[30m]))
-            - min by (namespace, name) (min_over_time((lease_epoch > 0 and lease_role + lease_standby > 0)[30m:1m])) > 5
+          max by (namespace, job, name) (max_over_time(lease_epoch[30m]))
+            - min by (namespace, job, name) (min_over_time((lease_epoch > 0 and lease_role + lease_standby > 0)[30m:1m])) > 5
         labels:
           severity: warning
         annotations:
@@ -103,31 +143,49 @@ groups:
           look_at: The instance's log, which names the listeners, and a thread dump, which shows what they wait for.
           action: Restart the instance. If the work only takes long, set a longer lease.step-down-timeout.
 
-      # Fires only if several instances ran for most of the last day, because a single instance may be intended.
+      # Begins only if several candidates ran for most of the last day, because a single one may be intended. Then it keeps
+      # itself firing while a target of the job is down, or else for a week after the last standby.
       - alert: LeaseHasNoStandby
         expr: |
-          max by (namespace, name) (lease_standby) == 0
-            and avg_over_time(count by (namespace, name) (lease_role)[1d:1m]) > 1.5
+          max by (namespace, job, name) (lease_standby) == 0
+            and
+          (
+            avg_over_time(count by (namespace, job, name) (lease_role + lease_standby > 0)[1d:5m]) > 1.5
+              or
+            max by (namespace, job, name) (last_over_time(ALERTS{alertname="LeaseHasNoStandby",alertstate="firing"}[1h]))
+              and on (namespace, job) up == 0
+              or
+            max by (namespace, job, name) (last_over_time(ALERTS{alertname="LeaseHasNoStandby",alertstate="firing"}[1h]))
+              and max by (namespace, job, name) (max_over_time(lease_standby[7d])) == 1
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: If the leader of {{ $labels.name }} fails, no other instance can take over.
           look_at: Whether the other instances run. Their health says why they can't read the lease.
-          action: Start another instance, or repair its access to the lease's store.
+          action: Start another instance, or repair its access to the lease's store. If one is enough, silence the alert for a week.
 
-      # The partitions of an instance that has failed aren't free until the others notice its silence.
+      # The partitions of an instance that has failed aren't free until the others notice its silence. The last case exempts a scrape job
+      # without candidates while another job works on the partitions.
       - alert: LeasePartitionsAreIdle
         expr: |
-          sum by (namespace, name) (lease_partitions_held) == 0
-            or
-          min by (namespace, name) (lease_partitions_free) > 0
-            or
-          sum by (namespace, name) (lease_partitions_share) > sum by (namespace, name) (lease_partitions_held)
-            or
-          max by (namespace, name) (max_over_time(lease_partitions_free[1d]))
+          (
+            sum by (namespace, job, name) (lease_partitions_held) == 0
+              or
+            min by (namespace, job, name) (lease_partitions_free) > 0
+              or
+            sum by (namespace, job, name) (lease_partitions_share) > sum by (namespace, job, name) (lease_partitions_held)
+              or
+            max by (namespace, job, name) (max_over_time(lease_partitions_free[1d]))
+              unless
+            max by (namespace, job, name) (lease_partitions_free)
+          )
             unless
-          max by (namespace, name) (lease_partitions_free)
+          (
+            max by (namespace, job, name) (max_over_time(lease_partitions_share[1d]) + max_over_time(lease_partitions_held[1d])) == 0
+              and on (namespace, name) lease_partitions_held > 0
+          )
         for: 5m
         labels:
           severity: critical
@@ -150,40 +208,77 @@ groups:
           look_at: The instance's health, which has the cause. lease_partitions_problems counts all its problems.
           action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.
 
-      # Only the leader has a value; the others have NaN, which max ignores. The range bridges a hand-over.
+      # Only the leader has a value; the others have NaN, which max ignores. The range bridges a hand-over. A long run
+      # doesn't count, because LeaseWorkHangs reports one that hangs.
       - alert: LeaseJobOverdue
-        expr: max by (namespace, name, task) (max_over_time(lease_job_overdue_seconds[5m])) > 15 * 60
+        expr: |
+          max by (namespace, job, name, task) (
+            max_over_time((lease_job_overdue_seconds unless (lease_job_running == 1 and lease_job_last_failed != 1))[5m:30s])
+          ) > 8 * 60
         labels:
           severity: warning
         annotations:
-          summary: A run of the job {{ $labels.task }} of {{ $labels.name }} has been due for more than 15 minutes.
-          look_at: The leader's live page and log. They show whether the run failed, was missed or is still running.
-          action: Fix what fails or hangs, and make up for the run if it matters. The alert ends after the next completed run.
+          summary: A run of the job {{ $labels.task }} of {{ $labels.name }} has been due for more than eight minutes.
+          look_at: The leader's live page and log. They show whether the run failed or was missed, or whether another job blocks it.
+          action: Fix what fails or blocks, and make up for the run if it matters. The alert ends after the next completed run.
+
+      # A run that commits despite a checked exception is complete, so its job is never overdue.
+      - alert: LeaseJobFails
+        expr: max by (namespace, job, name, task) (max_over_time(lease_job_last_failed[1m])) == 1
+        for: 7m
+        labels:
+          severity: warning
+        annotations:
+          summary: The job {{ $labels.task }} of {{ $labels.name }} has failed, and no run has succeeded since.
+          look_at: The leader's log, which has the exception.
+          action: Fix what fails, and make up for the run if it matters. The alert ends after the next successful run.
+
+      # An instance has the series of a job only if it schedules the job. The second case is a leader in another scrape job.
+      - alert: LeaseJobNotOnLeader
+        expr: |
+          count by (namespace, job, name, task) (lease_job_missed_total)
+            unless on (namespace, job, name, task) (lease_job_missed_total and ignoring (task) lease_role == 1)
+            and on (namespace, job, name) lease_role == 1
+            or
+          count by (namespace, job, name, task) (lease_job_missed_total)
+            unless on (namespace, name, task) (lease_job_missed_total and ignoring (task) lease_role == 1)
+            and on (namespace, name) lease_role == 1
+        for: 8m
+        labels:
+          severity: warning
+        annotations:
+          summary: The job {{ $labels.task }} runs nowhere, because the leader of {{ $labels.name }} doesn't schedule it.
+          look_at: Which instance leads, and whether it has @EnableScheduling, the job's bean and the same version as the others.
+          action: Schedule the job on every candidate, or set lease.candidate=false on the instances that lack it.
 
       # A broken connection of a healthy stream is a failure too, so failures alone say little. The four cases are:
       # 1. Each reading fails more than once a minute, and no event commits.
-      # 2. The source doesn't answer, so each failure takes a silence timeout.
+      # 2. The source doesn't answer, so each failure takes a silence timeout. The first timeout counts only as a
+      #    reconnect. A single failure or reconnect doesn't outlast the "for".
       # 3. An event hangs.
-      # 4. An event keeps failing, and the pauses between its attempts have grown to minutes.
+      # 4. An event keeps failing, and the pauses between its attempts have grown.
       # The sums are over all instances, because a failing stream moves from one to the next.
       - alert: LeaseStreamFails
         expr: |
           (
-            sum by (namespace, name, stream) (increase(lease_stream_failures_total[5m]))
-              > 5 * clamp_min(sum by (namespace, name, stream) (avg_over_time(lease_stream_readings[5m])), 1)
+            sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[2m]))
+              > 2 * clamp_min(sum by (namespace, job, name, stream) (avg_over_time(lease_stream_readings[2m])), 1)
               or
-            sum by (namespace, name, stream) (increase(lease_stream_failures_total[15m])) >= 2
-              and max by (namespace, name, stream) (max_over_time(lease_stream_silence_seconds[15m])) > 10 * 60
+            sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[6m])) > 0
+              and max by (namespace, job, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 4 * 60
+              or
+            sum by (namespace, job, name, stream) (increase(lease_stream_reconnects_total[6m])) > 0
+              and max by (namespace, job, name, stream) (lease_stream_silence_seconds) > 330
           )
             unless
-          sum by (namespace, name, stream) (increase(lease_stream_handled_total[5m])) > 0
+          sum by (namespace, job, name, stream) (increase(lease_stream_handled_total[2m])) > 0
             or
-          max by (namespace, name, stream) (lease_stream_failing == 1 and lease_stream_silence_seconds > 60)
+          max by (namespace, job, name, stream) (lease_stream_failing == 1 and lease_stream_silence_seconds > 60)
             or
-          sum by (namespace, name, stream) (avg_over_time(lease_stream_failing[5m])) > 0.5
-            and sum by (namespace, name, stream) (increase(lease_stream_failures_total[15m])) > 0
-            and max by (namespace, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 2 * 60
-        for: 15m
+          sum by (namespace, job, name, stream) (avg_over_time(lease_stream_failing[2m])) > 0.5
+            and sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[15m])) > 0
+            and max by (namespace, job, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 30
+        for: 6m
         labels:
           severity: critical
         annotations:

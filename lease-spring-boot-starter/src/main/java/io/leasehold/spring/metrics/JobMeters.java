@@ -22,6 +22,7 @@ final class JobMeters {
                 "lease.job.last.run", "The scheduled time of the last run; NaN if unknown", JobStatus::lastRun);
         meters.gauge("lease.job.last.failed", "1 if the last run failed, else 0; NaN if unknown", JobMeters::failed);
         meters.timestamp("lease.job.next.run", "The time of the next run; NaN if unknown", JobStatus::nextRun);
+        meters.gauge("lease.job.running", "1 during a scheduled run, else 0", job -> job.running() ? 1 : 0);
         meters.duration(
                 "lease.job.overdue",
                 "For how long a run has been due without completing; NaN on a standby",

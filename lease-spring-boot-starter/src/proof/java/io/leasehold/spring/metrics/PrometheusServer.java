@@ -63,10 +63,8 @@ final class PrometheusServer implements AutoCloseable {
 
     /** Whether a query has had a value since the start; that of a dashboard is asked as Grafana does. */
     boolean hasSeen(String query) throws IOException, InterruptedException {
-        String expression =
-                query.replace("$namespace", ".*").replace("$name", "orders").replace("$__rate_interval", "1m");
         return hasValue(
-                expression,
+                MonitoringFiles.asGrafana(query, "orders"),
                 "/api/v1/query_range?step=1&start=" + begun.getEpochSecond() + "&end="
                         + Instant.now().getEpochSecond());
     }

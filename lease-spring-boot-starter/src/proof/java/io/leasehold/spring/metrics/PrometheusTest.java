@@ -1,14 +1,10 @@
 package io.leasehold.spring.metrics;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.Requirements;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,27 +14,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The alert rules and the dashboard's queries, as Prometheus understands them. */
 class PrometheusTest {
-    private static final Path PROMTOOL = Path.of("/usr/bin/promtool");
     private static final Duration POLL = Duration.ofMillis(100);
 
     @BeforeEach
     void requirePrometheus() {
-        Requirements.require(Files.isExecutable(PROMTOOL), "there is no " + PROMTOOL + " (package prometheus)");
+        Promtool.require();
     }
 
     @Test
     void eachAlertFiresWhenItShouldAndNoOtherDoes() throws Exception {
-        Process tests = new ProcessBuilder(
-                        PROMTOOL.toString(),
-                        "test",
-                        "rules",
-                        "src/proof/resources/lease-alerts-test.yml",
-                        "src/proof/resources/lease-alerts-day-test.yml",
-                        "src/proof/resources/lease-alerts-work-test.yml")
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(tests.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(tests.waitFor()).as(output).isZero();
+        Promtool.test(
+                "src/proof/resources/lease-alerts-test.yml",
+                "src/proof/resources/lease-alerts-day-test.yml",
+                "src/proof/resources/lease-alerts-work-test.yml");
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The alert rules and the dashboard that are in the starter's jar. */
 final class MonitoringFiles {
@@ -24,6 +25,36 @@ final class MonitoringFiles {
         return values(new Yaml().load(Files.readString(file)), KEYS_OF_QUERIES)
                 .map(String::valueOf)
                 .toList();
+    }
+
+    static List<String> alerts() throws IOException {
+        return texts(new Yaml().load(Files.readString(ALERTS)), "alert");
+    }
+
+    /** The titles of the dashboard's panels. */
+    static List<String> panels() throws IOException {
+        return texts(panelNodes(), "title");
+    }
+
+    /** The queries of one panel. */
+    static List<String> panel(String title) throws IOException {
+        return texts(panelNodes().get(panels().indexOf(title)), "expr");
+    }
+
+    /** Replaces the dashboard's variables. */
+    static String asGrafana(String query, String job) {
+        return query.replace("$namespace", ".*")
+                .replace("$name", "orders")
+                .replace("$job", job)
+                .replace("$__rate_interval", "2m");
+    }
+
+    private static List<?> panelNodes() throws IOException {
+        return JsonMapper.shared().readerForListOf(Object.class).at("/panels").readValue(Files.readString(DASHBOARD));
+    }
+
+    private static List<String> texts(Object node, String key) {
+        return values(node, Set.of(key)).map(String::valueOf).toList();
     }
 
     /** The values of some keys, wherever they are. */

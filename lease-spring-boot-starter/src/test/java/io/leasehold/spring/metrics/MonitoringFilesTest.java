@@ -33,7 +33,7 @@ class MonitoringFilesTest {
     private static final Pattern LABEL = Pattern.compile("([a-z]+)\\s*(?:=~|!~|!=|=)");
     private static final Pattern GROUPING = Pattern.compile("(?:by|without) \\(([^)]*)\\)");
     /** Prometheus adds these to whatever it scrapes. */
-    private static final Set<String> OF_THE_TARGET = Set.of("instance", "namespace");
+    private static final Set<String> OF_THE_TARGET = Set.of("instance", "job", "namespace");
 
     private static Set<String> meters = Set.of();
     /** The labels of each series that is scraped. */
@@ -104,6 +104,17 @@ class MonitoringFilesTest {
                 .results()
                 .forEach(grouping ->
                         assertThat(List.of(grouping.group(1).split(", "))).isSubsetOf(all));
+    }
+
+    @Test
+    void everyQueryKeepsScrapeJobsApart() throws IOException {
+        for (String title : MonitoringFiles.panels()) {
+            assertThat(MonitoringFiles.panel(title).stream()
+                            .flatMap(query -> SERIES.matcher(query).results()))
+                    .allSatisfy(series -> assertThat(series.group()).contains("job=~\"$job\""));
+        }
+        assertThat(MonitoringFiles.queries(MonitoringFiles.ALERTS))
+                .noneMatch(query -> query.matches("(?s).*(sum|min|max|count) by \\((?!namespace, job, name).*"));
     }
 
     @Test
