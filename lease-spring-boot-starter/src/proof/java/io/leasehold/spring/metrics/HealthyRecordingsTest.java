@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The recorded meters of healthy applications fire no alert. */
@@ -36,6 +37,7 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
     void aRollingDeployOfPartitionsIsQuietAndFillsTheirPanels() throws Exception {
         List<Target> old = start(2, site.withPartitions());
         incident();
@@ -49,6 +51,7 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
     void deploysThatAddAndRemoveAJobAreQuiet() throws Exception {
         List<Target> old = start(2, site.inMemory());
         incident();
@@ -64,13 +67,15 @@ class HealthyRecordingsTest extends RecordedTest {
         recorder.start("staging", "test", otherSite.inMemory(Queue.class));
         start(2, site.inMemory(Queue.class, Feed.class, Report.class));
         recorder.run(minutes(3));
-        recorder.recording.extend(Duration.ofHours(25));
+        // A full day of three instances exceeds the samples that promtool allows for a query.
+        recorder.recording.extend(Duration.ofHours(23));
 
         expectPanel("Listener containers", "<= 2");
         verify();
     }
 
     @Test
+    @Tag("full")
     void anApplicationThatIsScrapedAsTwoJobsIsQuiet() throws Exception {
         Target web = recorder.start("web", "web", site.inMemory(Report.class));
         start(1, site.inMemory(Report.class));
@@ -95,6 +100,7 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
     void aScrapeJobWithoutCandidatesForPartitionsIsQuiet() throws Exception {
         start(1, site.withPartitions());
         recorder.start("web", "web", site.withPartitions().andThen(NO_CANDIDATE));
@@ -106,6 +112,7 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
     void aLongNightlyJobWithItsOwnLimitIsQuiet() throws Exception {
         start(1, site.inMemory(Backup.class));
         recorder.run(minutes(20));
@@ -138,6 +145,7 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
     void aShortOutageOfTheBrokerAndOfAStreamsSourceIsQuiet() throws Exception {
         start(2, site.inMemory(Queue.class, Feed.class));
         incident();

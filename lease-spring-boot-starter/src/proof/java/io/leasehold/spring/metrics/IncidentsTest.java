@@ -3,12 +3,12 @@ package io.leasehold.spring.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.NotHolderException;
 import io.leasehold.spring.metrics.Site.Export;
 import io.leasehold.spring.metrics.Site.Feed;
 import io.leasehold.spring.metrics.Site.Queue;
 import io.leasehold.spring.metrics.Site.Report;
 import io.leasehold.spring.metrics.Site.Source;
+import io.leasehold.state.StateFenceException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,17 +97,28 @@ class IncidentsTest extends RecordedTest {
     void aCommitIsRefusedBeforeTheFirstScrape() throws Exception {
         Target first = start(1, site.inMemory()).get(0);
         site.states.open(2, "another", Objects.requireNonNull(site.states.head().leaseId()));
-        assertThatThrownBy(() -> first.lease().state().commit("key", "value")).isInstanceOf(NotHolderException.class);
+        assertThatThrownBy(() -> first.lease().state().commit("key", "value")).isInstanceOf(StateFenceException.class);
         recorder.run(minutes(1));
 
         verify();
     }
 
-    /** In the worst case, each instance tries before the lease returns to the first one. */
-    @ParameterizedTest
-    @ValueSource(ints = {2, 3, 5})
+    @Test
     @Fires(value = "LeaseListenersStopped", perhaps = "LeaseChangesHandsOften")
-    void theBrokerIsDownForAllInstances(int instances) throws Exception {
+    void theBrokerIsDownForFiveInstances() throws Exception {
+        loseTheBroker(5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    @Tag("full")
+    @Fires("LeaseListenersStopped")
+    void theBrokerIsDownForFewerInstances(int instances) throws Exception {
+        loseTheBroker(instances);
+    }
+
+    /** In the worst case, each instance tries before the lease returns to the first one. */
+    private void loseTheBroker(int instances) throws Exception {
         List<Target> all = start(instances, site.inMemory(Queue.class));
         incident();
         site.brokerDown = true;
@@ -161,6 +173,7 @@ class IncidentsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
     @Fires(value = "LeaseWorkHangs", perhaps = "LeaseStreamFails")
     void anEventBlocksForever() throws Exception {
         start(1, site.inMemory(Feed.class));
@@ -172,6 +185,7 @@ class IncidentsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
     @Fires("LeaseHasNoLeader")
     void onlyAnInstanceThatIsNoCandidateIsLeft() throws Exception {
         Target worker = start(1, site.inMemory()).get(0);
@@ -261,6 +275,7 @@ class IncidentsTest extends RecordedTest {
 
     /** The first five minutes are a silence that the default settings allow. */
     @Test
+    @Tag("full")
     @Fires("LeaseStreamFails")
     void theSourceOfAStreamNeverAnswers() throws Exception {
         start(1, site.inMemory(Feed.class));

@@ -12,6 +12,7 @@ import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.UUID;
@@ -63,7 +64,8 @@ final class Site implements AutoCloseable {
             if (storeReadOnly && call.getMethod().getName().matches("replace|prepare")) {
                 throw new LeaseStoreException("The store is read-only");
             }
-            return call.proceed();
+            // Without notices, the recorder's order decides which standby claims first.
+            return call.getMethod().getName().equals("watch") ? (Closeable) () -> {} : call.proceed();
         });
         return target -> {
             target.context.registerBean(LeaseStore.class, () -> (LeaseStore) store.getProxy());

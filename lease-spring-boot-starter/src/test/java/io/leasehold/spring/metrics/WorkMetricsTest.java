@@ -108,6 +108,7 @@ class WorkMetricsTest {
                         "lease_job_last_failed{name=\"jobs\",task=\"job.run\"} NaN",
                         "lease_job_next_run_seconds{name=\"jobs\",task=\"job.run\"} " + seconds("02 02:00"),
                         "lease_job_overdue_seconds{name=\"jobs\",task=\"job.run\"} NaN",
+                        "lease_job_running{name=\"jobs\",task=\"job.run\"} 0.0",
                         "lease_job_runs_total{name=\"jobs\",outcome=\"success\",task=\"job.run\"} 0.0",
                         "lease_job_runs_total{name=\"jobs\",outcome=\"failure\",task=\"job.run\"} 0.0",
                         "lease_job_missed_total{name=\"jobs\",task=\"job.run\"} 0.0",
