@@ -70,7 +70,8 @@ class HealthyRecordingsTest extends RecordedTest {
         // A full day of three instances exceeds the samples that promtool allows for a query.
         recorder.recording.extend(Duration.ofHours(23));
 
-        expectPanel("Listener containers", "<= 2");
+        String whoLeads = MonitoringFiles.panel("Who leads").get(0);
+        expectAtEnd("count(" + MonitoringFiles.asGrafana(whoLeads, JOB) + ") == 2");
         verify();
     }
 
