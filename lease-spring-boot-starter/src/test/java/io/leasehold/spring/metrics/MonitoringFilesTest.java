@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.manual.Manual;
+import io.leasehold.spring.support.FakeStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,6 +45,7 @@ class MonitoringFilesTest {
         try (MeteredApplication application = MeteredApplication.start(MemoryStores.lease(), MemoryStores.state())) {
             await().until(application.lease()::isHeld);
             application.lease().state().commit("key", "value");
+            application.context().getBean(FakeStream.class).reading(0).handle("1", () -> {});
             await().until(() -> has(application, "lease.renew"));
             application.lease().stepDown();
             await().until(() -> has(application, "lease.drain"));
