@@ -27,6 +27,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private final boolean records;
     private final StringValueResolver values;
     private final BooleanSupplier closed;
+    private final OneTimeJobs oneTime = new OneTimeJobs();
     private final Map<String, List<MethodSchedules>> byTask = new HashMap<>();
 
     /** A scope can replace a bean, and with it the bean's schedules. */
@@ -45,6 +46,11 @@ public final class JobConfigurer implements SchedulingConfigurer {
 
     /** To be called just before Spring creates the method's tasks. */
     public void add(JobMethod method) {
+        oneTime.add(method);
+        if (method.schedules() == 0) {
+            install();
+            return;
+        }
         MethodSchedules schedules = new MethodSchedules(method);
         if (register(schedules)) {
             addDisabled(schedules, false);
@@ -100,10 +106,10 @@ public final class JobConfigurer implements SchedulingConfigurer {
         existing.forEach(schedules -> addDisabled(schedules, true));
     }
 
-    private void install() {
+    private synchronized void install() {
         TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
-        if (registrar != null && scheduler != null && hasJobs && !installed) {
-            registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, records));
+        if (registrar != null && scheduler != null && (hasJobs || oneTime.hasLeaderOnly()) && !installed) {
+            registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, oneTime, records));
             installed = true;
         }
     }

@@ -24,13 +24,18 @@ final class JobScheduler implements TaskScheduler {
 
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
+    private final OneTimeJobs oneTime;
     private final boolean records;
 
     /** @param methods finds the {@code @LeaderOnly} method of a task, given a key for its schedule */
     JobScheduler(
-            TaskScheduler delegate, BiFunction<Runnable, Object, @Nullable MethodSchedules> methods, boolean records) {
+            TaskScheduler delegate,
+            BiFunction<Runnable, Object, @Nullable MethodSchedules> methods,
+            OneTimeJobs oneTime,
+            boolean records) {
         this.delegate = delegate;
         this.methods = methods;
+        this.oneTime = oneTime;
         this.records = records;
     }
 
@@ -54,7 +59,7 @@ final class JobScheduler implements TaskScheduler {
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, Instant startTime) {
-        return delegate.schedule(task, startTime);
+        return delegate.schedule(oneTime.guard(task), startTime);
     }
 
     @Override

@@ -30,6 +30,18 @@ final class JobPermits {
         return new Permit(term, bean, method);
     }
 
+    /** The end of the call that has the permit in the current term. */
+    @Nullable
+    CompletableFuture<Void> endOfCall(Object bean, LeaderOnlyMethod method) {
+        synchronized (queue) {
+            return queue.stream()
+                    .filter(call -> call.bean == bean && call.method.equals(method) && call.term.isHeld())
+                    .findFirst()
+                    .map(call -> call.released)
+                    .orElse(null);
+        }
+    }
+
     final class Permit {
         private final Lease term;
         private final @Nullable Object bean;

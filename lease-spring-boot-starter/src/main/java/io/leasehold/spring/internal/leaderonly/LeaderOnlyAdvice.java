@@ -8,6 +8,7 @@ import io.leasehold.spring.internal.Admission.Caller;
 import io.leasehold.spring.internal.CutOff;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.job.RunningCalls;
 import io.leasehold.spring.internal.job.ScheduledRun;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -60,7 +62,7 @@ public final class LeaderOnlyAdvice {
     }
 
     public Advisor firstCheck() {
-        return new DefaultPointcutAdvisor(new Methods(LeaderOnlyMethod::isAdvised), (MethodInterceptor) this::invoke);
+        return new DefaultPointcutAdvisor(new Methods(LeaderOnlyMethod::isAdvised), new FirstCheck());
     }
 
     /** Adds the second check if the bean has other advice. */
@@ -259,6 +261,21 @@ public final class LeaderOnlyAdvice {
         Object target = invocation.getThis();
         Class<?> type = target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
         return new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
+    }
+
+    private final class FirstCheck implements MethodInterceptor, RunningCalls {
+        @Override
+        public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+            return LeaderOnlyAdvice.this.invoke(invocation);
+        }
+
+        @Override
+        public @Nullable CompletableFuture<Void> endOfCall(Object target, Method method) {
+            Class<?> type = AopUtils.getTargetClass(target);
+            LeaderOnlyMethod annotated = new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(method, type));
+            CompletableFuture<Void> end = permits.endOfCall(target, annotated);
+            return end == null || annotated.isAsync() ? null : end;
+        }
     }
 
     private static final class Methods extends StaticMethodMatcherPointcut {

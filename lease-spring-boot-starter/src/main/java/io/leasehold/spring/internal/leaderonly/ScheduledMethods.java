@@ -62,8 +62,10 @@ final class ScheduledMethods {
         if (ofType != null && !ofType.stuckAfter().isEmpty()) {
             CallLimit unusedLimit = parseLimit(ofType.stuckAfter(), type.getName(), !scheduled.isEmpty());
         }
-        if (!scheduled.isEmpty()) {
-            byType.put(type, scheduled);
+        List<LeaderOnlyMethod> withOneTime =
+                methods.stream().filter(LeaderOnlyMethod::isScheduled).toList();
+        if (!withOneTime.isEmpty()) {
+            byType.put(type, withOneTime);
         }
     }
 

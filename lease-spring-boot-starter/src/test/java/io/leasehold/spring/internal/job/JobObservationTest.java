@@ -14,8 +14,10 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
@@ -85,14 +87,37 @@ class JobObservationTest {
         }
     }
 
-    private Instance start(Class<?> job) {
-        return cluster.start(
-                new ManualScheduler(at("01 01:00")),
-                job,
+    static class OnceEverywhere extends Job {
+        @Override
+        @Scheduled(initialDelayString = "1h")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    @LeaderOnly
+    static class Once extends OnceEverywhere {}
+
+    static class CronEverywhere extends Job {
+        @Override
+        @Scheduled(cron = "0 0 * * * *")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    @LeaderOnly
+    static class InheritedCron extends CronEverywhere {}
+
+    private Instance start(Class<?>... jobs) {
+        Stream<Class<?>> monitoring = Stream.of(
                 SimpleMeterRegistry.class,
                 ObservationAutoConfiguration.class,
                 MetricsAutoConfiguration.class,
                 ScheduledTasksObservationAutoConfiguration.class);
+        return cluster.start(
+                new ManualScheduler(at("01 01:00")),
+                Stream.concat(Stream.of(jobs), monitoring).toArray(Class<?>[]::new));
     }
 
     /** The samples of Spring's timer, by class, method, outcome and exception. */
@@ -121,7 +146,7 @@ class JobObservationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Cron.class, Rate.class, Delay.class, CaughtUp.class})
+    @ValueSource(classes = {Cron.class, Rate.class, Delay.class, CaughtUp.class, Once.class})
     void aFailingLeaderIsNotHiddenByAStandby(Class<?> job) {
         Instance leader = start(job).awaitLeading();
         Instance standby = start(job);
@@ -138,6 +163,34 @@ class JobObservationTest {
         assertThat(samples(leader)).isEqualTo(Map.of(job.getCanonicalName() + " run ERROR IllegalStateException", 1L));
         assertThat(lastExecutions(leader)).containsExactly(Status.ERROR);
         assertThat(skipped(leader)).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Cron.class, Rate.class, Delay.class, CaughtUp.class})
+    void aRunThatIsSkippedForARunningCallIsNotObserved(Class<?> job) throws Exception {
+        Instance leader = start(job).awaitLeading();
+        cluster.inEachRun(() -> {
+            cluster.inEachRun(() -> {});
+            CompletableFuture.runAsync(() -> leader.runUntil("01 02:00"), task -> new Thread(task).start())
+                    .join();
+        });
+
+        leader.context().getBean(Job.class).run();
+
+        assertThat(samples(leader)).isEmpty();
+        assertThat(skipped(leader)).isOne();
+        assertThat(samples(leader.runUntil("01 03:00")).values()).containsExactly(job == CaughtUp.class ? 2L : 1L);
+    }
+
+    @Test
+    void aStandbyRunsTheBeansWithoutTheAnnotationThatShareAMethodWithAJob() {
+        start(Cron.class).awaitLeading();
+
+        Instance standby = start(Once.class, OnceEverywhere.class, CronEverywhere.class, InheritedCron.class)
+                .runUntil("01 02:00");
+
+        assertThat(cluster.runs()).hasSize(2);
+        assertThat(skipped(standby)).isEqualTo(2);
     }
 
     @Test
