@@ -2,6 +2,7 @@ package io.leasehold.spring.jms;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.ListenerOwner;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,6 +17,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(JmsContainer.class);
 
     private final AbstractMessageListenerContainer container;
+    private final AtomicBoolean received = new AtomicBoolean();
 
     private JmsContainer(String name, AbstractMessageListenerContainer container) {
         super(name, container);
@@ -43,6 +45,26 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
                         && polling.isRunning()
                 ? "all consumers have exhausted their back-off or were rejected by the executor"
                 : null;
+    }
+
+    /**
+     * The container isn't recovering while its first attempt blocks, or while it backs off between two recoveries. It
+     * then has no consumer, but it counts only cached ones. A listener's {@code JMSException} causes a recovery too, so
+     * each message counts as proof of a connection.
+     */
+    @Override
+    protected boolean isDisconnected() {
+        return !received.getAndSet(false)
+                && container instanceof DefaultMessageListenerContainer polling
+                && (polling.isRecovering()
+                        || (polling.getCacheLevel() == DefaultMessageListenerContainer.CACHE_CONSUMER
+                                && !polling.isRegisteredWithDestination()));
+    }
+
+    @Override
+    protected void admit(@Nullable Object... arguments) {
+        received.set(true);
+        super.admit(arguments);
     }
 
     @Override

@@ -71,6 +71,7 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
     public Subscription register(StreamReadRequest<K> streamRequest, StreamListener<K, V> listener) {
         StreamSubscriber subscriber = new StreamSubscriber(listener);
         Subscription subscription = container.register(subscriber.recordingFailures(streamRequest), message -> {
+            subscriber.failedReads().reset();
             try {
                 handle(listener, message);
             } catch (Error fatal) {
@@ -161,6 +162,15 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
                         .findAny()
                         .orElse(null)
                 : null;
+    }
+
+    /** Whether a subscription keeps reading in vain, because its errors don't cancel it. */
+    boolean isDisconnected(long nowNs, Duration ttl) {
+        boolean any = false;
+        for (StreamSubscriber subscriber : subscriptions.values()) {
+            any |= subscriber.failedReads().persist(nowNs, ttl);
+        }
+        return any;
     }
 
     /** The number of subscriptions that are reading or handling entries. */

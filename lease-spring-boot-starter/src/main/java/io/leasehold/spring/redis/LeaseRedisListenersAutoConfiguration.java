@@ -3,15 +3,16 @@ package io.leasehold.spring.redis;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ListenerBeans;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
@@ -34,13 +35,15 @@ final class LeaseRedisListenersAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean(name = "leaseRedisListeners")
     @SuppressWarnings("rawtypes")
-    ListenerSource leaseRedisListeners(ListableBeanFactory context) {
+    ListenerSource leaseRedisListeners(ApplicationContext context) {
+        LeaseRuntime runtime = LeaseRuntime.of(context);
         Map<String, RedisMessageListenerContainer> channels =
                 context.getBeansOfType(RedisMessageListenerContainer.class, false, false);
         Map<String, StreamMessageListenerContainer> streams =
                 context.getBeansOfType(StreamMessageListenerContainer.class, false, false);
         return () -> Stream.concat(
                 channels.entrySet().stream().map(bean -> new RedisChannelContainer(bean.getKey(), bean.getValue())),
-                streams.entrySet().stream().map(bean -> RedisStreamContainer.of(bean.getKey(), bean.getValue())));
+                streams.entrySet().stream()
+                        .map(bean -> RedisStreamContainer.of(bean.getKey(), bean.getValue(), runtime)));
     }
 }

@@ -4,6 +4,7 @@ import io.leasehold.spring.GuardedRedisMessageListenerContainer;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.OptionalContainer;
 import io.leasehold.store.LeaseConfigurationException;
+import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 import org.springframework.util.ClassUtils;
 
@@ -14,8 +15,11 @@ import org.springframework.util.ClassUtils;
 final class RedisChannelContainer extends ListenerContainer implements OptionalContainer {
     private static final boolean HAS_AUTO_STARTUP_SETTER =
             ClassUtils.hasMethod(RedisMessageListenerContainer.class, "setAutoStartup", boolean.class);
+    private static final boolean HAS_LETTUCE =
+            ClassUtils.isPresent("io.lettuce.core.RedisClient", RedisChannelContainer.class.getClassLoader());
 
     private final RedisMessageListenerContainer container;
+    private final @Nullable LettuceSubscriptions subscriptions = HAS_LETTUCE ? new LettuceSubscriptions() : null;
 
     RedisChannelContainer(String name, RedisMessageListenerContainer container) {
         super(name, container);
@@ -42,6 +46,20 @@ final class RedisChannelContainer extends ListenerContainer implements OptionalC
         if (container instanceof GuardedRedisMessageListenerContainer guarded) {
             guarded.guardWith(this);
         }
+    }
+
+    @Override
+    protected void start() {
+        if (subscriptions != null) {
+            subscriptions.watch(container.getConnectionFactory());
+        }
+        super.start();
+    }
+
+    /** The container counts as listening while Lettuce reconnects. It isn't listening if it has no channels. */
+    @Override
+    protected boolean isDisconnected() {
+        return subscriptions != null && container.isListening() && subscriptions.areAllLost();
     }
 
     /** Doesn't use the container's stop callback, which isn't always called. */

@@ -1,6 +1,7 @@
 package io.leasehold.spring.redis;
 
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ListenerOwner;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -9,15 +10,18 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 /** A container of Redis streams with the guard in front of its subscriptions. */
 final class RedisStreamContainer extends ListenerContainer implements ListenerOwner {
     private final GuardedStreamMessageListenerContainer<?, ?> container;
+    private final LeaseRuntime runtime;
 
-    private RedisStreamContainer(String name, GuardedStreamMessageListenerContainer<?, ?> container) {
+    private RedisStreamContainer(
+            String name, GuardedStreamMessageListenerContainer<?, ?> container, LeaseRuntime runtime) {
         super(name, container);
         this.container = container;
+        this.runtime = runtime;
     }
 
-    static ListenerContainer of(String name, StreamMessageListenerContainer<?, ?> container) {
+    static ListenerContainer of(String name, StreamMessageListenerContainer<?, ?> container, LeaseRuntime runtime) {
         return container instanceof GuardedStreamMessageListenerContainer<?, ?> guarded
-                ? new RedisStreamContainer(name, guarded)
+                ? new RedisStreamContainer(name, guarded, runtime)
                 : new ListenerContainer(name, container);
     }
 
@@ -29,6 +33,11 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
     @Override
     protected @Nullable String failure() {
         return container.failure();
+    }
+
+    @Override
+    protected boolean isDisconnected() {
+        return container.isDisconnected(runtime.nowNs(), lease().settings().ttl());
     }
 
     @Override

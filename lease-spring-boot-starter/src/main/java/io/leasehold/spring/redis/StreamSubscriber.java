@@ -8,6 +8,7 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 /** The listener of a subscription, and the error that has ended the subscription. Thread-safe. */
 final class StreamSubscriber {
     private final Object listener;
+    private final FailedReads failedReads = new FailedReads();
     private volatile @Nullable String failure;
 
     StreamSubscriber(Object listener) {
@@ -23,6 +24,10 @@ final class StreamSubscriber {
         return failure;
     }
 
+    FailedReads failedReads() {
+        return failedReads;
+    }
+
     void failed(Throwable cause) {
         // The exception's message may quote the entry.
         failure = "a subscription has ended with " + cause.getClass().getName();
@@ -30,6 +35,7 @@ final class StreamSubscriber {
 
     void reset() {
         failure = null;
+        failedReads.reset();
     }
 
     /**
@@ -47,6 +53,8 @@ final class StreamSubscriber {
                     boolean cancels = request.getCancelSubscriptionOnError().test(error);
                     if (cancels) {
                         failed(error);
+                    } else {
+                        failedReads.record(error);
                     }
                     return cancels;
                 })

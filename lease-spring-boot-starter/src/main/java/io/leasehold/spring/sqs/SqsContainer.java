@@ -5,12 +5,14 @@ import io.awspring.cloud.sqs.listener.AsyncMessageListener;
 import io.awspring.cloud.sqs.listener.ContainerOptions;
 import io.awspring.cloud.sqs.listener.ContainerOptionsBuilder;
 import io.awspring.cloud.sqs.listener.MessageListenerContainer;
+import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
 import io.awspring.cloud.sqs.listener.TaskExecutorAware;
 import io.awspring.cloud.sqs.listener.errorhandler.AsyncErrorHandler;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.ListenerOwner;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +26,7 @@ import org.springframework.messaging.Message;
 final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends ContainerOptionsBuilder<B, O>>
         extends ListenerContainer implements ListenerOwner {
     private final AbstractMessageListenerContainer<T, O, B> container;
+    private final QueuePolls polls = new QueuePolls();
     private boolean configured;
     private volatile boolean stopping;
 
@@ -62,6 +65,9 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
             ContainerOptions<O, B> before = container.getContainerOptions();
             container.configure(options -> StopOptions.apply(
                     name(), before, options, lease().settings().stepDownTimeout(), this::awaitMessages));
+            if (container instanceof SqsMessageListenerContainer<?> standard) {
+                polls.watch(standard);
+            }
             configured = true;
         }
         AsyncMessageListener<T> listener = container.getMessageListener();
@@ -72,6 +78,20 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
         if (errorHandler != null && !(errorHandler instanceof GuardedErrorHandler)) {
             container.setErrorHandler(new GuardedErrorHandler<>(errorHandler));
         }
+    }
+
+    @Override
+    protected void start() {
+        polls.reset();
+        super.start();
+    }
+
+    /** An open poll counts too, unless an idle queue would keep it open for a large part of the ttl. */
+    @Override
+    protected boolean isDisconnected() {
+        Duration pollTimeout = container.getContainerOptions().getPollTimeout();
+        return polls.isAnyUnanswered(
+                pollTimeout.compareTo(lease().settings().ttl().dividedBy(2)) <= 0);
     }
 
     @Override

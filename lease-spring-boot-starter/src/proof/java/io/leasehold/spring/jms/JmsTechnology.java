@@ -20,10 +20,16 @@ final class JmsTechnology implements ListenerTechnology {
     static final String URL = "vm://4711";
 
     private final boolean topic;
+    private final String url;
     private @Nullable EmbeddedActiveMQ broker;
 
     JmsTechnology(boolean topic) {
+        this(topic, URL);
+    }
+
+    JmsTechnology(boolean topic, String url) {
         this.topic = topic;
+        this.url = url;
     }
 
     @Override
@@ -31,7 +37,7 @@ final class JmsTechnology implements ListenerTechnology {
         ConfigurationImpl configuration = new ConfigurationImpl();
         configuration.setPersistenceEnabled(false);
         configuration.setSecurityEnabled(false);
-        configuration.addAcceptorConfiguration("in-vm", URL);
+        configuration.addAcceptorConfiguration("clients", url);
         broker = new EmbeddedActiveMQ();
         broker.setConfiguration(configuration);
         broker.start();
@@ -59,7 +65,7 @@ final class JmsTechnology implements ListenerTechnology {
             "spring.jms.listener.min-concurrency=" + (topic ? 1 : 3),
             "spring.artemis.mode=native",
             "spring.artemis.embedded.enabled=false",
-            "spring.artemis.broker-url=" + URL,
+            "spring.artemis.broker-url=" + url,
             "spring.jms.pub-sub-domain=" + topic,
         };
     }
@@ -77,7 +83,7 @@ final class JmsTechnology implements ListenerTechnology {
 
     @Override
     public void publish(String destination, String text) {
-        try (ActiveMQConnectionFactory connections = new ActiveMQConnectionFactory(URL)) {
+        try (ActiveMQConnectionFactory connections = new ActiveMQConnectionFactory(url)) {
             JmsTemplate template = new JmsTemplate(connections);
             template.setPubSubDomain(topic);
             template.convertAndSend(destination, text);

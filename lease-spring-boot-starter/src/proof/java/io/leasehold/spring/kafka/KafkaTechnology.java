@@ -26,6 +26,10 @@ final class KafkaTechnology implements ListenerTechnology {
             new StringSerializer(),
             new StringSerializer());
 
+    KafkaNode node() {
+        return node;
+    }
+
     @Override
     public void startBroker() throws Exception {
         node.start();

@@ -25,6 +25,10 @@ final class RedisStreamTechnology implements ListenerTechnology {
 
     private final RedisServer server = new RedisServer();
 
+    int port() {
+        return server.port();
+    }
+
     @Override
     public void startBroker() throws Exception {
         server.start();
@@ -52,9 +56,10 @@ final class RedisStreamTechnology implements ListenerTechnology {
                     GuardedStreamMessageListenerContainer.of(StreamMessageListenerContainer.create(
                             context.getBean(RedisConnectionFactory.class), options()));
             String stream = context.getEnvironment().getRequiredProperty("destination");
+            boolean cancels = context.getEnvironment().containsProperty("cancel-on-error");
             container.register(
                     StreamReadRequest.builder(StreamOffset.create(stream, ReadOffset.latest()))
-                            .cancelOnError(ListenerContract.Fatal.class::isInstance)
+                            .cancelOnError(error -> cancels || error instanceof ListenerContract.Fatal)
                             .errorHandler(RedisStreamTechnology::backOff)
                             .build(),
                     entry -> handler.accept(entry.getValue().get("text")));

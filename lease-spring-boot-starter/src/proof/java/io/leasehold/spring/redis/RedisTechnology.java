@@ -17,6 +17,10 @@ import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 final class RedisTechnology implements ListenerTechnology {
     private final RedisServer server = new RedisServer();
 
+    int port() {
+        return server.port();
+    }
+
     @Override
     public void startBroker() throws Exception {
         server.start();

@@ -25,9 +25,13 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sqs.SqsAsyncClient;
 import software.amazon.awssdk.services.sqs.model.QueueAttributeName;
+import software.amazon.awssdk.services.sqs.model.ReceiveMessageRequest;
 
 /** ElasticMQ in this JVM, and an {@code @SqsListener} with default settings. An outage cuts the applications' connections. */
 @NullMarked
@@ -35,12 +39,21 @@ final class SqsTechnology implements ListenerTechnology {
     private record Broker(SQSRestServer server, FaultProxy network, SqsAsyncClient admin) {}
 
     private final Map<String, String> urls = new ConcurrentHashMap<>();
+    private final int port = Ports.reserve();
+    private final Polls polls = new Polls();
     private @Nullable Broker broker;
+
+    int port() {
+        return port;
+    }
+
+    Polls polls() {
+        return polls;
+    }
 
     @Override
     public void startBroker() throws IOException {
         if (broker == null) {
-            int port = Ports.reserve();
             SQSRestServer server = SQSRestServerBuilder.withInterface("127.0.0.1")
                     .withPort(port)
                     .start();
@@ -77,8 +90,9 @@ final class SqsTechnology implements ListenerTechnology {
     @Override
     public void addListener(GenericApplicationContext context, Consumer<String> handler) {
         urlOf(context.getEnvironment().getRequiredProperty("destination"));
-        context.registerBean(
-                SqsAsyncClient.class, () -> client(broker().network().port()));
+        int route = context.getEnvironment()
+                .getProperty("sqs-port", int.class, broker().network().port());
+        context.registerBean(SqsAsyncClient.class, () -> client(route));
         context.registerBean(Containers.class);
         context.registerBean(Orders.class, () -> new Orders(handler));
     }
@@ -140,12 +154,42 @@ final class SqsTechnology implements ListenerTechnology {
         return Objects.requireNonNull(broker);
     }
 
-    private static SqsAsyncClient client(int port) {
+    private SqsAsyncClient client(int route) {
         return SqsAsyncClient.builder()
-                .endpointOverride(URI.create("http://127.0.0.1:" + port))
+                .overrideConfiguration(settings -> settings.addExecutionInterceptor(polls))
+                .endpointOverride(URI.create("http://127.0.0.1:" + route))
                 .region(Region.US_EAST_1)
                 .credentialsProvider(StaticCredentialsProvider.create(AwsBasicCredentials.create("dummy", "dummy")))
                 .build();
+    }
+
+    /** Counts the polls of all applications. */
+    static final class Polls implements ExecutionInterceptor {
+        private int begun;
+        private int ended;
+
+        synchronized int ended() {
+            return ended;
+        }
+
+        synchronized int open() {
+            return begun - ended;
+        }
+
+        @Override
+        public synchronized void beforeExecution(Context.BeforeExecution call, ExecutionAttributes attributes) {
+            begun += call.request() instanceof ReceiveMessageRequest ? 1 : 0;
+        }
+
+        @Override
+        public synchronized void afterExecution(Context.AfterExecution call, ExecutionAttributes attributes) {
+            ended += call.request() instanceof ReceiveMessageRequest ? 1 : 0;
+        }
+
+        @Override
+        public synchronized void onExecutionFailure(Context.FailedExecution call, ExecutionAttributes attributes) {
+            ended += call.request() instanceof ReceiveMessageRequest ? 1 : 0;
+        }
     }
 
     /** What Spring Cloud AWS's auto-configuration defines. */

@@ -1,5 +1,6 @@
 package io.leasehold.spring.support;
 
+import io.leasehold.faults.FaultProxy;
 import io.leasehold.faults.Ports;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -22,6 +23,9 @@ public final class KafkaNode {
     private final int port = Ports.reserve();
     private final int controllerPort = Ports.reserve();
     private final int partitions;
+    private final StringBuilder listeners = new StringBuilder("PLAINTEXT://" + address());
+    private final StringBuilder advertised = new StringBuilder(listeners);
+    private final StringBuilder protocols = new StringBuilder("PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT");
     private @Nullable Path directory;
     private @Nullable KafkaRaftServer server;
 
@@ -36,6 +40,17 @@ public final class KafkaNode {
 
     public String address() {
         return "127.0.0.1:" + port;
+    }
+
+    /** Adds a listener that advertises a proxy, so that its clients never bypass that. Call it before the start. */
+    public FaultProxy newRoute() throws IOException {
+        int target = Ports.reserve();
+        FaultProxy proxy = new FaultProxy(target);
+        String name = ",ROUTE" + target;
+        listeners.append(name + "://127.0.0.1:" + target);
+        advertised.append(name + "://127.0.0.1:" + proxy.port());
+        protocols.append(name + ":PLAINTEXT");
+        return proxy;
     }
 
     public void start() throws Exception {
@@ -66,9 +81,9 @@ public final class KafkaNode {
         return Map.ofEntries(
                 Map.entry("node.id", "1"),
                 Map.entry("process.roles", "broker,controller"),
-                Map.entry("listeners", "PLAINTEXT://" + address() + ",CONTROLLER://127.0.0.1:" + controllerPort),
-                Map.entry("advertised.listeners", "PLAINTEXT://" + address()),
-                Map.entry("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"),
+                Map.entry("listeners", listeners + ",CONTROLLER://127.0.0.1:" + controllerPort),
+                Map.entry("advertised.listeners", advertised.toString()),
+                Map.entry("listener.security.protocol.map", protocols.toString()),
                 Map.entry("controller.listener.names", "CONTROLLER"),
                 Map.entry("controller.quorum.voters", "1@127.0.0.1:" + controllerPort),
                 Map.entry("num.partitions", Integer.toString(partitions)),

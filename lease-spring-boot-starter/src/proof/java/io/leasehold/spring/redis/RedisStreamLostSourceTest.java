@@ -1,0 +1,59 @@
+package io.leasehold.spring.redis;
+
+import io.leasehold.faults.FaultProxy;
+import io.leasehold.spring.support.ListeningReplica;
+import io.leasehold.spring.support.LostSourceContract;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.data.redis.RedisConnectionFailureException;
+
+@NullMarked
+class RedisStreamLostSourceTest extends LostSourceContract {
+    private static final RedisStreamTechnology REDIS = new RedisStreamTechnology();
+
+    RedisStreamLostSourceTest() {
+        super(REDIS);
+    }
+
+    @Override
+    protected FaultProxy newRoute() throws IOException {
+        return new FaultProxy(REDIS.port());
+    }
+
+    /** A read without a connection waits for this timeout, which must pass within half a ttl of the test clock. */
+    @Override
+    protected List<String> connectingTo(int port) {
+        return List.of("spring.data.redis.port=" + port, "spring.data.redis.timeout=600ms");
+    }
+
+    @Test
+    @Tag("full")
+    void theStandbyTakesOverFromASilentSource() {
+        theStandbyTakesOverIfTheSourceGoesSilent();
+    }
+
+    /** The default of a read request. The container then fails, and is restarted. */
+    @Test
+    @Tag("full")
+    void theStandbyTakesOverIfEachErrorCancelsTheSubscription() {
+        theStandbyTakesOverIfTheSourceGoesSilent("cancel-on-error=true");
+    }
+
+    @Test
+    @Tag("full")
+    void aListenerThatCannotReachAnotherRedisIsLeftAlone() {
+        ListeningReplica leader = start((lease, text) -> {
+            throw new RedisConnectionFailureException("the cache is down");
+        });
+        Runnable failOnce = () -> {
+            int before = leader.received().begun().size();
+            publishUntil(() -> leader.received().begun().size() > before);
+        };
+        failOnce.run();
+
+        assertThatItIsLeftAlone(leader, failOnce);
+    }
+}
