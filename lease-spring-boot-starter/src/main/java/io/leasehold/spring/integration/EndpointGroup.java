@@ -5,6 +5,7 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.EndpointContainer;
 import io.leasehold.spring.internal.StopTimeouts;
 import io.leasehold.spring.internal.Waits;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -132,6 +133,16 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     }
 
     @Override
+    protected boolean isDisconnected() {
+        Duration ttl = lease().settings().ttl();
+        // Asks every source, because some check their connection only when they are asked.
+        return sources().stream()
+                .filter(InboundEndpoint::isActive)
+                .map(source -> source.isDisconnected(ttl))
+                .reduce(false, Boolean::logicalOr);
+    }
+
+    @Override
     protected void start() {
         sources().forEach(InboundEndpoint::beforeStart);
         endpoints.forEach(SmartLifecycle::start);
@@ -207,7 +218,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         } while (isFlushing() && finishedPrefetched() != finished);
         if (isFlushing()) {
             LOG.warn(
-                    "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Ack or nack every message in its handler",
+                    "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Either its source is unreachable, or you have to ack or nack every message in its handler",
                     name());
         }
     }

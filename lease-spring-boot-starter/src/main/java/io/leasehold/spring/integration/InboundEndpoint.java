@@ -1,6 +1,8 @@
 package io.leasehold.spring.integration;
 
+import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +23,11 @@ class InboundEndpoint {
     private static final String INTEGRATION = "org.springframework.integration.";
     private static final String PUB_SUB = "com.google.cloud.spring.pubsub.integration.inbound.";
 
+    /** The binder that has created an endpoint, and what the endpoint reads. */
+    record Origin(ApplicationContext binderContext, String destination, @Nullable String group) {}
+
     private final AbstractEndpoint endpoint;
+    private final AtomicInteger messages = new AtomicInteger();
 
     InboundEndpoint(AbstractEndpoint endpoint) {
         this.endpoint = endpoint;
@@ -35,13 +41,13 @@ class InboundEndpoint {
         if (endpoint instanceof SourcePollingChannelAdapter poller) {
             Object source = withoutProxies(poller.getMessageSource());
             if (hasClass(source, PUB_SUB + "PubSubMessageSource")) {
-                return new PubSubPoller(poller, source);
+                return new PubSubPoller(poller, source, context);
             }
         }
         if (isFrom(endpoint, "amqp")) {
-            return new RabbitEndpoint(endpoint);
+            return new RabbitEndpoint(endpoint, context);
         }
-        return isFrom(endpoint, "kafka") ? new KafkaEndpoint(endpoint) : new InboundEndpoint(endpoint);
+        return isFrom(endpoint, "kafka") ? new KafkaEndpoint(endpoint, context) : new InboundEndpoint(endpoint);
     }
 
     static boolean isInbound(AbstractEndpoint endpoint) {
@@ -86,6 +92,20 @@ class InboundEndpoint {
 
     final boolean isActive() {
         return endpoint.isActive();
+    }
+
+    /** Sends a message, and counts it meanwhile. */
+    final boolean send(MessageChannel channel, Message<?> message, long timeout) {
+        messages.incrementAndGet();
+        try {
+            return channel.send(message, timeout);
+        } finally {
+            messages.decrementAndGet();
+        }
+    }
+
+    final boolean handlesMessages() {
+        return messages.get() > 0;
     }
 
     /** Guards the output channel and the error channel, unless they are guarded already. */
@@ -159,12 +179,20 @@ class InboundEndpoint {
                 : null;
     }
 
+    /** Called before the first start if a binder has created the endpoint. */
+    void bound(Origin origin) {}
+
     void beforeStart() {}
 
     /** Why the endpoint no longer receives messages. Null if no failure is known. */
     @Nullable
     String failure() {
         return null;
+    }
+
+    /** Whether the running endpoint has lost its source. False if that isn't known. */
+    boolean isDisconnected(Duration ttl) {
+        return false;
     }
 
     /** Whether the stopped endpoint still has acknowledgements to send. */

@@ -54,7 +54,7 @@ record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageCh
             if (group.hasStoppedConsumers() && !source.isActive()) {
                 throw new NotHolderException("Listener " + group.name() + " received a message after it was stopped");
             }
-            boolean sent = channel.send(message, timeout);
+            boolean sent = source.send(channel, message, timeout);
             LeaderContext.current().requireComplete();
             return sent;
         } catch (Throwable failure) {

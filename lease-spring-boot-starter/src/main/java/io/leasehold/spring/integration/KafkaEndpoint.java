@@ -1,14 +1,15 @@
 package io.leasehold.spring.integration;
 
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationContext;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 
 /** An inbound endpoint for Kafka. */
-final class KafkaEndpoint extends InboundEndpoint {
+final class KafkaEndpoint extends ContainerEndpoint {
     private volatile boolean ended;
 
-    KafkaEndpoint(AbstractEndpoint endpoint) {
-        super(endpoint);
+    KafkaEndpoint(AbstractEndpoint endpoint, ApplicationContext context) {
+        super(endpoint, context);
     }
 
     @Override

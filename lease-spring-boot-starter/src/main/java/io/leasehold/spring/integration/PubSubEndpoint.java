@@ -45,6 +45,7 @@ final class PubSubEndpoint extends InboundEndpoint {
     private final LeaseRuntime runtime;
     private final Duration shutdownTimeout;
     private final boolean seesSubscriber;
+    private final PubSubEndpointProbe probe;
     private final AtomicLong finished = new AtomicLong();
     private final AtomicBoolean warned = new AtomicBoolean();
 
@@ -52,12 +53,15 @@ final class PubSubEndpoint extends InboundEndpoint {
     private final AtomicReference<@Nullable Long> stoppedAtNs = new AtomicReference<>();
 
     private volatile @Nullable Subscriber subscriber;
+    private volatile ApplicationContext templates;
 
     PubSubEndpoint(AbstractEndpoint endpoint, EndpointGroup group, ApplicationContext context) {
         super(endpoint);
         this.group = group;
         this.runtime = LeaseRuntime.of(context);
         this.shutdownTimeout = ShutdownRenewals.phaseTimeout(context);
+        this.templates = context;
+        this.probe = new PubSubEndpointProbe(runtime, () -> PubSubEndpointProbe.factoriesOf(templates));
         PubSubInboundChannelAdapter adapter = (PubSubInboundChannelAdapter) endpoint;
         HealthTrackerRegistry existing = adapter.healthCheckEnabled()
                 ? context.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()
@@ -76,14 +80,22 @@ final class PubSubEndpoint extends InboundEndpoint {
         }
     }
 
+    /** A binder with an environment of its own has its own template. */
+    @Override
+    void bound(Origin origin) {
+        templates = origin.binderContext();
+    }
+
     @Override
     void beforeStart() {
+        probe.reset();
         stoppedAtNs.set(null);
     }
 
     /** Warns before the first hand-over if there is a dead-letter policy and the prefetch wasn't lowered. */
     @Override
     void received(Message<?> message) {
+        probe.reset();
         if (!warned.get() && attemptOf(message) > 0 && subscriber != null && prefetch() >= DEFAULT_PREFETCH) {
             warnOfPrefetch();
         }
@@ -184,6 +196,11 @@ final class PubSubEndpoint extends InboundEndpoint {
     }
 
     @Override
+    boolean isDisconnected(Duration ttl) {
+        return probe.isDisconnected(ttl);
+    }
+
+    @Override
     boolean isFlushing() {
         Subscriber current = subscriber;
         return current != null && current.state() == State.STOPPING;
@@ -200,6 +217,7 @@ final class PubSubEndpoint extends InboundEndpoint {
         @Override
         public void addListener(Subscriber started) {
             subscriber = started;
+            probe.setSubscription(started.getSubscriptionNameString());
             if (delegate != null) {
                 delegate.addListener(started);
             }

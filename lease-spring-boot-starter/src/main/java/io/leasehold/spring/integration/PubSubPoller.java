@@ -1,8 +1,10 @@
 package io.leasehold.spring.integration;
 
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubMessageSource;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import io.grpc.Context;
+import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +20,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.DefaultIntroductionAdvisor;
 import org.springframework.aop.support.DelegatingIntroductionInterceptor;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
@@ -35,6 +38,7 @@ final class PubSubPoller extends InboundEndpoint {
 
     private final SourcePollingChannelAdapter poller;
     private final PubSubMessageSource source;
+    private final PubSubEndpointProbe probe;
     private final AtomicInteger pendingNacks = new AtomicInteger();
 
     /** The source isn't thread-safe. */
@@ -43,10 +47,11 @@ final class PubSubPoller extends InboundEndpoint {
     private volatile boolean stopped;
     private boolean warned;
 
-    PubSubPoller(SourcePollingChannelAdapter poller, Object source) {
+    PubSubPoller(SourcePollingChannelAdapter poller, Object source, ApplicationContext context) {
         super(poller);
         this.poller = poller;
         this.source = (PubSubMessageSource) source;
+        this.probe = new PubSubEndpointProbe(LeaseRuntime.of(context), () -> PubSubEndpointProbe.factoriesOf(context));
         if (this.source.getMaxFetchSize() > 1) {
             addLifecycle();
         }
@@ -59,6 +64,25 @@ final class PubSubPoller extends InboundEndpoint {
         proxy.addAdvisor(new DefaultIntroductionAdvisor(
                 new DelegatingIntroductionInterceptor(new SourceLifecycle()), Lifecycle.class));
         poller.setSource((MessageSource<?>) proxy.getProxy(source.getClass().getClassLoader()));
+    }
+
+    @Override
+    void beforeStart() {
+        probe.reset();
+    }
+
+    /** Only a message shows the name of the source's subscription. */
+    @Override
+    void received(Message<?> message) {
+        probe.reset();
+        GcpPubSubHeaders.getOriginalMessage(message)
+                .map(BasicAcknowledgeablePubsubMessage::getProjectSubscriptionName)
+                .ifPresent(name -> probe.setSubscription(name.toString()));
+    }
+
+    @Override
+    boolean isDisconnected(Duration ttl) {
+        return probe.isDisconnected(ttl);
     }
 
     @Override

@@ -1,13 +1,27 @@
 package io.leasehold.spring.integration;
 
 import org.springframework.amqp.ImmediateRequeueAmqpException;
+import org.springframework.context.ApplicationContext;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 
 /** An inbound endpoint for RabbitMQ. */
-final class RabbitEndpoint extends InboundEndpoint {
+final class RabbitEndpoint extends ContainerEndpoint {
+    private static final String NAME_PREFIX = "inbound.";
 
-    RabbitEndpoint(AbstractEndpoint endpoint) {
-        super(endpoint);
+    private final AbstractEndpoint endpoint;
+
+    RabbitEndpoint(AbstractEndpoint endpoint, ApplicationContext context) {
+        super(endpoint, context);
+        this.endpoint = endpoint;
+    }
+
+    /** The destination is an exchange. The binder shows the queues only in the endpoint's name. */
+    @Override
+    void bound(Origin origin) {
+        String name = endpoint.getBeanName();
+        if (name != null && name.startsWith(NAME_PREFIX)) {
+            super.bound(new Origin(origin.binderContext(), name.substring(NAME_PREFIX.length()), null));
+        }
     }
 
     /** Requeues the message even if the container discards or dead-letters failures, as a binder's container does. */

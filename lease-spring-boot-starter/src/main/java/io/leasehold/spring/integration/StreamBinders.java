@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import io.leasehold.spring.integration.InboundEndpoint.Origin;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,16 +19,18 @@ import org.springframework.integration.endpoint.MessageProducerSupport;
  * {@link ConsumerEndpointCustomizer}. The application's own customizer is still called.
  */
 final class StreamBinders implements DefaultBinderFactory.Listener {
-    private static final ThreadLocal<@Nullable AbstractEndpoint> CREATED = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Created> CREATED = new ThreadLocal<>();
+
+    record Created(AbstractEndpoint endpoint, Origin origin) {}
 
     private final List<ConfigurableApplicationContext> unobserved = new ArrayList<>();
     private boolean observing;
 
     /** The endpoint of the binding that this thread has just created. */
-    static @Nullable AbstractEndpoint takeCreated() {
-        AbstractEndpoint endpoint = CREATED.get();
+    static @Nullable Created takeCreated() {
+        Created created = CREATED.get();
         CREATED.remove();
-        return endpoint;
+        return created;
     }
 
     @Override
@@ -57,7 +60,7 @@ final class StreamBinders implements DefaultBinderFactory.Listener {
                         .toList();
                 binder.setConsumerEndpointCustomizer((endpoint, destination, group) -> {
                     injected.forEach(customizer -> customizer.configure(endpoint, destination, group));
-                    CREATED.set(endpoint instanceof MessageProducerSupport producer ? producer : null);
+                    CREATED.set(endpoint instanceof MessageProducerSupport producer ? new Created(producer, new Origin(context, destination, group)) : null);
                 });
             }
         }

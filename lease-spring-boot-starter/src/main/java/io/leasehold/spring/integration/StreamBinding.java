@@ -52,14 +52,17 @@ final class StreamBinding extends EndpointGroup {
     }
 
     /** Adds an endpoint that the binder has created. The argument is null if the binder doesn't expose it. */
-    void bound(@Nullable AbstractEndpoint endpoint) {
-        if (endpoint == null) {
+    void bound(StreamBinders.@Nullable Created created) {
+        if (created == null) {
             unsupported = true;
             return;
         }
+        AbstractEndpoint endpoint = created.endpoint();
         synchronized (lock) {
             endpoint.setAutoStartup(false);
-            guardErrorChannels(guard(endpoint));
+            InboundEndpoint source = guard(endpoint);
+            source.bound(created.origin());
+            guardErrorChannels(source);
             setEndpoints(
                     Stream.concat(endpoints().stream(), Stream.of(endpoint)).toList());
             if (started) {

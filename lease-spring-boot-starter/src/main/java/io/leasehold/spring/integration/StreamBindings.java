@@ -27,7 +27,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.SmartApplicationListener;
-import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -142,11 +141,11 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
     @Override
     public void onApplicationEvent(ApplicationEvent event) {
         if (event.getSource() instanceof Binding<?> binding && binding.isInput()) {
-            AbstractEndpoint endpoint = StreamBinders.takeCreated();
+            StreamBinders.Created created = StreamBinders.takeCreated();
             containers()
                     .filter(container ->
                             container.isFollowed() && container.name().equals(binding.getBindingName()))
-                    .forEach(container -> container.bound(endpoint));
+                    .forEach(container -> container.bound(created));
         } else if (event.getSource().equals(context)) {
             containers().forEach(StreamBinding::requireSupported);
             warnOfBindingsWithoutChannel();

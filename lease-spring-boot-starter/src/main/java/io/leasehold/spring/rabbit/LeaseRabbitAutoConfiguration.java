@@ -54,9 +54,16 @@ final class LeaseRabbitAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    RabbitConnections leaseRabbitConnections() {
+        return new RabbitConnections();
+    }
+
+    @Bean
     @Lazy
     @ConditionalOnMissingBean(name = "leaseRabbitListeners")
-    ListenerSource leaseRabbitListeners(ApplicationContext context, ConsumerFailures failures) {
+    ListenerSource leaseRabbitListeners(
+            ApplicationContext context, ConsumerFailures failures, RabbitConnections connections) {
         Duration phaseTimeout = ShutdownRenewals.phaseTimeout(context);
         Map<String, ?> beans = context.getBeansOfType(CONTAINER_BY_ID.getReturnType(), false, false);
         Collection<RabbitListenerEndpointRegistry> registries = context.getBeansOfType(
@@ -70,15 +77,16 @@ final class LeaseRabbitAutoConfiguration {
                                         Objects.requireNonNull(
                                                 ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id)),
                                         failures,
+                                        connections,
                                         phaseTimeout))),
-                beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures, phaseTimeout)));
+                beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures, connections, phaseTimeout)));
     }
 
     private static ListenerContainer adapt(
-            String name, Object found, ConsumerFailures failures, Duration phaseTimeout) {
+            String name, Object found, ConsumerFailures failures, RabbitConnections connections, Duration phaseTimeout) {
         SmartLifecycle container = (SmartLifecycle) found;
         if (container instanceof AbstractMessageListenerContainer known) {
-            return new RabbitContainer(name, known, failures, phaseTimeout);
+            return new RabbitContainer(name, known, failures, connections, phaseTimeout);
         }
         return AMQP_1_0 ? RabbitAmqpContainer.of(name, container, failures) : new ListenerContainer(name, container);
     }

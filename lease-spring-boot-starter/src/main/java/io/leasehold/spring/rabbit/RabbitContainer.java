@@ -37,16 +37,22 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
 
     private final AbstractMessageListenerContainer container;
     private final ConsumerFailures failures;
+    private final RabbitConnections connections;
     private final RabbitStop stop;
     private final AtomicBoolean justStarted = new AtomicBoolean();
     private final AtomicBoolean warned = new AtomicBoolean();
     private boolean gated;
 
     RabbitContainer(
-            String name, AbstractMessageListenerContainer container, ConsumerFailures failures, Duration phaseTimeout) {
+            String name,
+            AbstractMessageListenerContainer container,
+            ConsumerFailures failures,
+            RabbitConnections connections,
+            Duration phaseTimeout) {
         super(name, container);
         this.container = container;
         this.failures = failures;
+        this.connections = connections;
         this.stop = new RabbitStop(container, phaseTimeout);
     }
 
@@ -58,6 +64,12 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     @Override
     protected @Nullable String failure() {
         return failures.of(container);
+    }
+
+    /** A consumer that has lost its channel reconnects only after its current message. */
+    @Override
+    protected boolean isDisconnected() {
+        return connections.isDisconnected(container) && inFlight() == 0;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.leasehold.spring.support;
 
+import com.google.iam.v1.TestIamPermissionsRequest;
+import com.google.iam.v1.TestIamPermissionsResponse;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.pubsub.v1.AcknowledgeRequest;
@@ -11,10 +13,14 @@ import com.google.pubsub.v1.ReceivedMessage;
 import com.google.pubsub.v1.StreamingPullRequest;
 import com.google.pubsub.v1.StreamingPullResponse;
 import com.google.pubsub.v1.SubscriberGrpc;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -52,11 +58,14 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     private int deliveries;
     private int requests;
     private int denials;
+    private int probes;
+    private Status probeAnswer = Status.OK;
 
     public PubSubServer() {
         try {
             server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                     .addService(this)
+                    .addService(permissions())
                     .build()
                     .start();
         } catch (IOException e) {
@@ -64,8 +73,43 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
         }
     }
 
+    private ServerServiceDefinition permissions() {
+        MethodDescriptor<TestIamPermissionsRequest, TestIamPermissionsResponse> method = MethodDescriptor.newBuilder(
+                        ProtoUtils.marshaller(TestIamPermissionsRequest.getDefaultInstance()),
+                        ProtoUtils.marshaller(TestIamPermissionsResponse.getDefaultInstance()))
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName("google.iam.v1.IAMPolicy/TestIamPermissions")
+                .build();
+        return ServerServiceDefinition.builder("google.iam.v1.IAMPolicy")
+                .addMethod(method, ServerCalls.asyncUnaryCall((request, response) -> answerProbe(response)))
+                .build();
+    }
+
+    private synchronized void answerProbe(StreamObserver<TestIamPermissionsResponse> response) {
+        probes++;
+        if (probeAnswer.isOk()) {
+            response.onNext(TestIamPermissionsResponse.getDefaultInstance());
+            response.onCompleted();
+        } else {
+            response.onError(probeAnswer.asException());
+        }
+    }
+
+    /** The calls of {@code testIamPermissions}. */
+    public synchronized int probes() {
+        return probes;
+    }
+
+    public synchronized void answerProbesWith(Status status) {
+        probeAnswer = status;
+    }
+
+    public int port() {
+        return server.getPort();
+    }
+
     public String address() {
-        return "127.0.0.1:" + server.getPort();
+        return "127.0.0.1:" + port();
     }
 
     public synchronized List<String> publish(int count) {
