@@ -301,9 +301,7 @@ public final class LeaderLease implements AutoCloseable {
     /** {@return a snapshot of the election} Needs no I/O. */
     public LeaseStatus status() {
         ElectionRunner now = runner;
-        return now == null
-                ? LeaseStatus.notStarted(firstHolder)
-                : now.election().status();
+        return now == null ? LeaseStatus.notStarted(firstHolder) : now.status();
     }
 
     /** {@return the counts since this object was created} Needs no I/O. */

@@ -26,10 +26,11 @@ import org.jspecify.annotations.Nullable;
  *     at the latest at the deadline. One that is refused because another instance leads doesn't count
  * @param unverifiedStreak how many of them there were in a row; 0 again once a renewal is confirmed, or this process has
  *     read the lease as a standby, or has left the election
- * @param reachable whether the last look at the lease succeeded
+ * @param reachable whether the last call to the lease store succeeded. False also while a call has been blocked for a ttl
  * @param lastFailure why the lease store failed last; null where it never did
- * @param stateFailure of a holder, why it could not write or find its state when it last tried; of a standby, why the state
- *     cannot be read or opened at present; null where nothing is wrong, or there is no state store
+ * @param stateFailure of a holder, why it could not write or find its state when it last tried, or that this call has been
+ *     blocked for a ttl; of a standby, why the state cannot be read or opened at present; null where nothing is wrong,
+ *     or there is no state store
  * @param history who led when, as the lease has it; {@link #terms()} reads it
  */
 public record LeaseStatus(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.leasehold.QuietLog;
 import io.leasehold.SearchDepth;
 import io.leasehold.explorer.Exploration.Result;
+import io.leasehold.explorer.ExplorerEvent.Kind;
 import io.leasehold.simulation.SimulationChecks.Rule;
 import io.leasehold.simulation.SimulationChecks.Violation;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -53,6 +55,24 @@ class ExplorerTest {
         System.out.println("Explorer: " + states + " states in " + worlds.size() + " worlds");
         assertThat(handedOver).as("worlds with a takeover").isGreaterThan(worlds.size() / 2);
         assertThat(begun).as("worlds with every history without a pause").isGreaterThan(worlds.size() / 2);
+    }
+
+    @Test
+    void aLeaderThatWasFrozenLeadsAgainBeforeAnyTimePasses() {
+        for (ExplorerWorld world : ExplorerWorlds.afterAFreeze()) {
+            Explorer explorer = new Explorer(world);
+            ExploredState[] at = {explorer.begin()};
+            world.guide.forEach(new ExplorerGuide(explorer, at[0], next -> at[0] = next.state())::follow);
+            Set<Kind> own = EnumSet.of(Kind.STEPS, Kind.HEARS, Kind.WORK_STOPS);
+            while (explorer.view(at[0], 0).heldEpoch() == 0) {
+                at[0] = explorer.successors(at[0]).stream()
+                        .filter(next -> next.event().process() == 0 && own.contains(next.event().kind()))
+                        .findFirst()
+                        .orElseThrow(() -> new AssertionError("A waits in the world: " + world))
+                        .state();
+            }
+            assertThat(explorer.view(at[0], 0).heldEpoch()).isEqualTo(2);
+        }
     }
 
     private static Result explore(ExplorerWorld world, Duration time) {

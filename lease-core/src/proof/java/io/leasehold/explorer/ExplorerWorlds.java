@@ -2,6 +2,7 @@ package io.leasehold.explorer;
 
 import io.leasehold.explorer.ExplorerWorld.Allowance;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The worlds that are explored. */
 final class ExplorerWorlds {
@@ -9,6 +10,30 @@ final class ExplorerWorlds {
 
     /** All of them. */
     static List<ExplorerWorld> all() {
+        return Stream.concat(general().stream(), afterAFreeze().stream()).toList();
+    }
+
+    /** Worlds that begin when A's first term is so long over that A may claim its own record at once. */
+    static List<ExplorerWorld> afterAFreeze() {
+        return List.of(
+                ExplorerWorld.of("three processes without a state store, the leader was frozen", 2, 2, 1)
+                        .allow(Allowance.FAILED_READS, 1)
+                        .withoutState()
+                        .lasting(5)
+                        .after("A", "B", "C", "tick", "tick", "tick"),
+                ExplorerWorld.of("two processes, the leader was frozen, the lease is restored", 2, 2)
+                        .allow(Allowance.RESTORED, 1)
+                        .allow(Allowance.COMMITS, 1)
+                        .lasting(5)
+                        .after("A", "B", "tick", "tick", "tick"),
+                ExplorerWorld.of("two processes, the leader was frozen, its rename is under way", 2, 2)
+                        .allow(Allowance.FAILED_WRITES, 3)
+                        .lasting(6)
+                        .after("A", "B", "tick", "A until MOVE /lease/term-1.json", "A LANDS_LATER", "A FAILS")
+                        .after("tick", "tick", "tick"));
+    }
+
+    private static List<ExplorerWorld> general() {
         return List.of(
                 ExplorerWorld.of("two processes", 2, 2),
                 ExplorerWorld.of("two processes, longer ttls", 3, 3),

@@ -156,6 +156,18 @@ final class ElectionMutants {
                         Rule.ONE_HOLDER,
                         Mutant.edit(
                                 STANDBY, "if (head.epoch() > highestKnown) {", "if (head.epoch() < highestKnown) {")),
+                Mutant.simulated(
+                        "THE_OWN_RECORD_IS_CLAIMED_WHILE_THE_WORK_GOES_ON",
+                        Rule.RELEASED_AFTER_THE_WORK,
+                        Mutant.edit(STANDBY, "workHasStopped && isLeftFromOwnTerm", "isLeftFromOwnTerm")),
+                Mutant.explored(
+                        "THE_OWN_RECORD_IS_NOT_COMPARED_WITH_THE_STATE",
+                        "two processes, the leader was frozen, the lease is restored",
+                        Rule.ONE_HOLDER,
+                        Mutant.edit(
+                                STANDBY,
+                                "boolean epochsLost = found",
+                                "boolean epochsLost = !isLeftFromOwnTerm(found, beforeRead) && found")),
                 Mutant.explored(
                         "A_CLAIM_LEADS_WITHOUT_A_SEAL",
                         "two processes, the lease is emptied",

@@ -2,6 +2,7 @@ package io.leasehold.simulation;
 
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.simulation.SimulationChecks.Rule;
+import io.leasehold.simulation.SimulationFigures.Happening;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
@@ -9,12 +10,15 @@ import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.PreparedWrite;
 import io.leasehold.store.WriteOutcome;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A lease store whose claims and releases are looked at as they pass. */
 final class RecordingLeaseStore implements LeaseStore {
     private final SimulatedProcess process;
     private final LeaseStore store;
     private boolean unsettledClaim;
+    private LeaseSnapshot seen = LeaseSnapshot.empty(null);
+    private long seenAtNs;
 
     RecordingLeaseStore(SimulatedProcess process, LeaseStore store) {
         this.process = process;
@@ -29,7 +33,12 @@ final class RecordingLeaseStore implements LeaseStore {
     @Override
     public LeaseSnapshot read() throws LeaseStoreException {
         unsettledClaim = false;
-        return store.read();
+        LeaseSnapshot found = store.read();
+        if (!found.unchangedFrom(seen)) {
+            seen = found;
+            seenAtNs = process.clock().monotonicNs();
+        }
+        return found;
     }
 
     @Override
@@ -45,7 +54,23 @@ final class RecordingLeaseStore implements LeaseStore {
 
     @Override
     public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
+        if (next.sequence() == 0 && isOwnAndNotWaitedOut(expected.record(), next)) {
+            process.simulation().figures().count(Happening.OWN_RECORD_CLAIMED_EARLY);
+            if (process.isWorkGoingOn(expected.epoch())) {
+                process.checks()
+                        .violated(
+                                Rule.RELEASED_AFTER_THE_WORK,
+                                process + " cuts epoch " + expected.epoch() + " short while its work goes on");
+            }
+        }
         return write(record -> store.replace(expected, record), next);
+    }
+
+    private boolean isOwnAndNotWaitedOut(@Nullable LeaseRecord before, LeaseRecord claim) {
+        return before != null
+                && !before.released()
+                && before.holder().equals(claim.holder())
+                && process.clock().monotonicNs() - seenAtNs < before.ttl().toNanos();
     }
 
     private WriteOutcome write(PreparedWrite.Writer writer, LeaseRecord next) throws LeaseStoreException {

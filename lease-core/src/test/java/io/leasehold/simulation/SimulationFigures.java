@@ -36,6 +36,7 @@ final class SimulationFigures {
         STEP_DOWN,
         CLOSE,
         START_AGAIN,
+        OWN_RECORD_CLAIMED_EARLY,
         CHANGE_TOLD,
         SUPERFLUOUS_NOTICE,
         LISTENER_LATE,

@@ -67,6 +67,9 @@ class SimulationTest {
     @Test
     void everyRuleHoldsInRandomHistoriesWithFiles() throws InterruptedException, ExecutionException {
         SimulationFigures figures = run("Files", null, factor() * RUNS);
+        if (figures.histories >= RUNS) {
+            assertThat(figures.of(Happening.OWN_RECORD_CLAIMED_EARLY)).isPositive();
+        }
         if (figures.histories >= ENOUGH) {
             requireThatAllHappened(figures, OF_SERVERS, kind -> !kind.failsOver());
             assertThat(figures.of(RenewOutcome.UNVERIFIED)).isPositive();

@@ -24,6 +24,11 @@ public record Candidate(
         return settings.name();
     }
 
+    /** Names the stores that a step calls, at the start of a sentence. */
+    String describeStores() {
+        return "The lease at " + store.location() + (stateStore == null ? "" : " or its state at " + stateStore.location());
+    }
+
     long renewIntervalNs() {
         return settings.renewInterval().toNanos();
     }

@@ -123,7 +123,8 @@ public final class Election {
 
     private long tryAcquire() throws LeaseStoreException {
         // 1. Poll the lease until it is free, it has expired, or its holder has crashed.
-        Next next = claim == null ? standby.poll() : new Next.Claimed(claim);
+        Next next = claim == null ? standby.poll(listeners.haveStopped()) : new Next.Claimed(claim);
+        telemetry.counters().resetUnverifiedStreak();
         // 2. Write the next epoch, on condition that the lease hasn't changed.
         if (next instanceof Next.Claimable claimable) {
             next = claimant.claim(claimable);
@@ -150,7 +151,7 @@ public final class Election {
         // 6. Return to step 1.
         if (next instanceof Next.TermEnded ended) {
             lastSeen = current.leader().record();
-            standby.reset(ended);
+            standby.reset(ended, current.leader().recordOfLapsedTerm());
             if (ended == Next.TermEnded.OFFER) {
                 candidate.memory().offered(candidate.clock());
             }
@@ -177,7 +178,7 @@ public final class Election {
                 ? null
                 : new FencedState(
                         term, session, transactions, telemetry, workers, candidate.memory()::sawEpoch, this::wake);
-        TermRecorder recorder = new TermRecorder(term, candidate.memory(), telemetry, workers);
+        TermRecorder recorder = new TermRecorder(term, candidate, telemetry, workers);
         Leader leader = new Leader(candidate, won, term, state, listeners, recorder, crashes);
         ListenerNotifier.Startup startup = new ListenerNotifier.Startup(
                 term,
@@ -261,7 +262,6 @@ public final class Election {
         if (failures.end() && leadership == null) {
             LOG.info("Lease {}: the lease can be read again", candidate.leaseName());
         }
-        telemetry.counters().resetUnverifiedStreak();
         candidate.memory().storeSucceeded();
     }
 
@@ -311,7 +311,10 @@ public final class Election {
     }
 
     public Phase phase() {
-        Term term = term();
+        return phaseOf(term());
+    }
+
+    private Phase phaseOf(@Nullable Term term) {
         if (term != null) {
             return term.isSurrendering() ? Phase.DRAINING : Phase.HOLDING;
         }
@@ -347,14 +350,21 @@ public final class Election {
     }
 
     public LeaseStatus status() {
+        return status(null);
+    }
+
+    /** @param hang describes a step that has been blocked for a ttl; null if there is none */
+    LeaseStatus status(@Nullable String hang) {
         LeaseMemory memory = candidate.memory();
         LeaseCounters counters = telemetry.counters();
-        Term term = term();
+        Leadership current = leadership;
+        // A term doesn't outlast such a step, but only the next step can remove it.
+        Term term = current == null || (hang != null && listeners.areIdle()) ? null : current.term();
         Moment confirmed = term != null && term.isHeld() ? term.lastConfirmed() : null;
         LeaseRecord record = lastSeen;
-        boolean leaderIsKnown = term != null || (memory.isReachable() && !standby.leaderIsGone());
+        boolean leaderIsKnown = hang == null && (term != null || (memory.isReachable() && !standby.leaderIsGone()));
         return new LeaseStatus(
-                phase(),
+                phaseOf(term),
                 candidate.holder(),
                 term != null ? term.epoch() : memory.highestEpoch(),
                 record != null && !record.released() && leaderIsKnown ? record.holder() : null,
@@ -365,9 +375,9 @@ public final class Election {
                         confirmed == null ? 0 : Math.max(0, candidate.clock().elapsedNsSince(confirmed))),
                 counters.unverifiedRenews(),
                 counters.unverifiedStreak(),
-                memory.isReachable(),
-                memory.lastFailure(),
-                confirmed != null ? counters.stateFailure() : stores.stateFailure(),
+                hang == null && memory.isReachable(),
+                hang != null ? hang : memory.lastFailure(),
+                current != null && confirmed != null ? current.recorder().renewals().stateFailure() : stores.stateFailure(),
                 record == null ? "" : record.terms());
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.internal.election;
 
+import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.telemetry.Failures;
@@ -21,6 +22,7 @@ public final class ElectionRunner {
     private final Scheduler scheduler;
     private final LeaseClock clock;
     private final StoreWatch watch;
+    private final HangDetector hangs;
     private final long retryNs;
     private final long renewIntervalNs;
     private final Runnable step = this::step;
@@ -38,6 +40,12 @@ public final class ElectionRunner {
         this.clock = scheduler.clock();
         this.tickAtNs = clock.nanoTime();
         this.watch = new StoreWatch(candidate, scheduler.workers(), this::storeChanged);
+        this.hangs = new HangDetector(
+                "Lease " + candidate.leaseName(),
+                candidate.describeStores(),
+                candidate.settings().ttl().toNanos(),
+                clock::nanoTime,
+                scheduler.workers());
         this.retryNs = candidate.retryDelayNs();
         this.renewIntervalNs = candidate.renewIntervalNs();
         election.onStepNeeded(this::wake);
@@ -45,6 +53,10 @@ public final class ElectionRunner {
 
     public Election election() {
         return election;
+    }
+
+    public LeaseStatus status() {
+        return election.status(hangs.failure());
     }
 
     public void start() {
@@ -113,6 +125,7 @@ public final class ElectionRunner {
         }
         try {
             delayNs = Math.min(delayNs, election.tick());
+            delayNs = Math.min(delayNs, hangs.warnIfDue());
         } catch (Throwable e) {
             Failures.log(LOG, "The deadline could not be enforced; retrying", e);
             delayNs = Math.min(delayNs, retryNs);
@@ -167,7 +180,7 @@ public final class ElectionRunner {
     private long stepOrFinish() {
         if (election.phase() != Phase.CLOSED) {
             watch.openIfDue();
-            long delayNs = election.step();
+            long delayNs = stepElection();
             if (election.phase() != Phase.CLOSED) {
                 if (delayNs > 0) {
                     scheduler.warmUp(election.leaseFactory());
@@ -179,6 +192,15 @@ public final class ElectionRunner {
             finished.countDown();
         }
         return renewIntervalNs;
+    }
+
+    private long stepElection() {
+        hangs.begin();
+        try {
+            return election.step();
+        } finally {
+            hangs.end();
+        }
     }
 
     private synchronized void endStep(long delayNs) {

@@ -86,6 +86,13 @@ final class Leader {
         return record;
     }
 
+    /** The last record, if the term has ended for lack of renewals. After any other term, the process waits as usual. */
+    @Nullable
+    LeaseRecord recordOfLapsedTerm() {
+        SurrenderReason reason = term.reason();
+        return reason == SurrenderReason.EXPIRED || reason == SurrenderReason.UNCONFIRMED ? record : null;
+    }
+
     /** Does what is due. Returns {@link Next.Stay} or {@link Next.TermEnded}. */
     Next step() {
         long untilLimitNs = term.enforceDeadline();
@@ -115,6 +122,7 @@ final class Leader {
         verifying = false;
         if (!verifyRead) {
             if (state != null) {
+                renewal.watchState(state.isBusy() ? state.version() : null);
                 state.requestVerification();
             }
             renewal.begin();

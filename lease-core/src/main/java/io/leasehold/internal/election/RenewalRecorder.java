@@ -7,22 +7,28 @@ import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.internal.FailureCauses;
 import io.leasehold.internal.LeaseClock;
+import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Observers;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.internal.term.Term;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.StateVersion;
+import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts, observes and logs the renewals of one term, each at most once. Any thread may call {@link #timedOut()}; the other
- * methods belong to the thread that renews.
+ * Counts, observes and logs the renewals of one term, each at most once. Any thread may call {@link #timedOut()} and
+ * {@link #stateFailure()}; the other methods belong to the thread that renews.
  */
 final class RenewalRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(RenewalRecorder.class);
 
     private final Term term;
+    private final @Nullable StateStore states;
     private final Telemetry telemetry;
     private final FailureCauses failures = new FailureCauses();
     private Observed observation = Observers.UNOBSERVED;
@@ -32,9 +38,44 @@ final class RenewalRecorder {
     /** Whether a renewal is in progress and not yet counted. Guarded by this. */
     private boolean uncounted;
 
-    RenewalRecorder(Term term, Telemetry telemetry) {
+    /** The version at which the renewals have found the state busy since {@link #busySince}. */
+    private @Nullable StateVersion busyAt;
+
+    private Moment busySince;
+    private volatile @Nullable String stateHang;
+
+    RenewalRecorder(Term term, @Nullable StateStore states, Telemetry telemetry) {
         this.term = term;
+        this.states = states;
         this.telemetry = telemetry;
+        this.busySince = term.lastConfirmed();
+    }
+
+    /**
+     * Reports a state that is blocked while the renewals succeed. Its calls run on another thread, so they block no step.
+     *
+     * @param version the state's version if a call to it is running; null otherwise
+     */
+    void watchState(@Nullable StateVersion version) {
+        Duration ttl = term.settings().ttl();
+        if (version == null || !version.equals(busyAt)) {
+            busyAt = version;
+            busySince = term.lastConfirmed();
+            if (stateHang != null) {
+                stateHang = null;
+                LOG.info("Lease {}: the blocked call to the state has returned", term.leaseName());
+            }
+        } else if (stateFailure() == null && term.lastConfirmed().since(busySince) >= ttl.toNanos()) {
+            stateHang = HangDetector.describe("The state at " + Objects.requireNonNull(states).location(), ttl);
+            LOG.warn("Lease {}: this instance can't commit while a call is blocked. {}", term.leaseName(), stateHang);
+        }
+    }
+
+    /** Why this leader can't write or check its state; null if it can. */
+    @Nullable
+    String stateFailure() {
+        String hang = stateHang;
+        return hang != null ? hang : telemetry.counters().stateFailure();
     }
 
     void begin() {

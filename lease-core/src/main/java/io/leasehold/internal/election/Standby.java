@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the lease, and decides when it may be claimed. A lease has expired when this process has seen it unchanged for a ttl on
- * its own monotonic clock. Only the first poll of a process trusts the leader's wall clock. Used by one thread at a time.
+ * its own monotonic clock. Only the first poll of a process trusts the leader's wall clock. A process needs no such wait after
+ * a term of its own has lapsed. Used by one thread at a time.
  */
 final class Standby {
     private static final Logger LOG = LoggerFactory.getLogger(Standby.class);
@@ -45,6 +46,9 @@ final class Standby {
     /** Until when this process leaves the lease to others; null after that, or once another instance has led. */
     private @Nullable Long yieldsUntilNs;
 
+    /** The last record that this process tried to write in a term that has lapsed; null once a later epoch was seen. */
+    private @Nullable LeaseRecord ownLastWrite;
+
     private long loggedEpoch;
     private volatile boolean leaderIsGone;
 
@@ -58,8 +62,12 @@ final class Standby {
         this.stores = stores;
     }
 
-    /** Reads the lease once. Returns {@link Next.Claimable} or {@link Next.Stay}. */
-    Next poll() throws LeaseStoreException {
+    /**
+     * Reads the lease once. Returns {@link Next.Claimable} or {@link Next.Stay}.
+     *
+     * @param workHasStopped whether the work of this process's last term has certainly stopped
+     */
+    Next poll(boolean workHasStopped) throws LeaseStoreException {
         boolean firstPoll = seen == null && memory.highestEpoch() == 0;
         if (seen == null) {
             highestKnown = stores.stateEpochIfReadable();
@@ -75,8 +83,10 @@ final class Standby {
         if (wasRenewedByAnother(found)) {
             stores.rememberState();
         }
-        boolean vacant =
-                isFree(found) || crashes.holderHasCrashed(found) || (firstPoll && expiredLongAgo(found, beforeRead));
+        boolean vacant = isFree(found)
+                || crashes.holderHasCrashed(found)
+                || (firstPoll && expiredLongAgo(found, beforeRead))
+                || (workHasStopped && isLeftFromOwnTerm(found, beforeRead));
         long expiresInNs = expiresInNs(found, beforeRead, false);
         leaderIsGone = vacant || expiresInNs <= 0;
         if (!leaderIsGone) {
@@ -124,6 +134,9 @@ final class Standby {
         crashes.observe(found, seenAtNs);
         highestKnown = Math.max(highestKnown, found.epoch());
         memory.saw(found);
+        if (ownLastWrite != null && found.epoch() > ownLastWrite.epoch()) {
+            ownLastWrite = null;
+        }
         if (before != null && record != null && record.sameClaim(before) && record.sequence() > before.sequence()) {
             memory.sawRenewal(record);
         }
@@ -173,6 +186,20 @@ final class Standby {
         return record != null && wasRenewed(record) && record.expiresAt().isBefore(longAgo);
     }
 
+    /**
+     * A term that has ended never resumes, so its record is as good as released. A higher sequence comes from a copy of this
+     * process. The time only lets standbys go first, because this process may be unable to keep a term.
+     */
+    private boolean isLeftFromOwnTerm(LeaseSnapshot found, Moment beforeRead) {
+        LeaseRecord record = found.record();
+        Instant anIntervalAgo = Instant.ofEpochMilli(beforeRead.wallMs()).minusNanos(candidate.renewIntervalNs());
+        return record != null
+                && ownLastWrite != null
+                && record.sameClaim(ownLastWrite)
+                && record.sequence() <= ownLastWrite.sequence()
+                && record.expiresAt().isBefore(anIntervalAgo);
+    }
+
     private boolean isYielding() {
         if (yieldsUntilNs != null && clock.nanoTime() - yieldsUntilNs >= 0) {
             yieldsUntilNs = null;
@@ -218,7 +245,8 @@ final class Standby {
     }
 
     /** Forgets the last poll, after a term of this process. */
-    void reset(Next.TermEnded ended) {
+    void reset(Next.TermEnded ended, @Nullable LeaseRecord lastWrite) {
+        ownLastWrite = lastWrite;
         seen = null;
         sawChange = false;
         long nowNs = clock.nanoTime();

@@ -32,12 +32,12 @@ final class TermRecorder {
     /** Completes when the surrender has been logged. */
     private final CompletableFuture<Observed> drain = new CompletableFuture<>();
 
-    TermRecorder(Term term, LeaseMemory memory, Telemetry telemetry, Executor workers) {
+    TermRecorder(Term term, Candidate candidate, Telemetry telemetry, Executor workers) {
         this.term = term;
-        this.memory = memory;
+        this.memory = candidate.memory();
         this.telemetry = telemetry;
         this.workers = workers;
-        this.renewals = new RenewalRecorder(term, telemetry);
+        this.renewals = new RenewalRecorder(term, candidate.stateStore(), telemetry);
     }
 
     RenewalRecorder renewals() {
