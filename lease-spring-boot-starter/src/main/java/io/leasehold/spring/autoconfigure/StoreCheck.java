@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.autoconfigure.internal.jdbc.SocketTimeouts;
 import io.leasehold.spring.internal.FencingFindings;
 import io.leasehold.spring.internal.FencingFindings.Result;
 import io.leasehold.state.StateStore;
@@ -61,6 +62,7 @@ final class StoreCheck implements SmartInitializingSingleton {
             beans(FencingFindings.class)
                     .flatMap(findings -> findings.find().stream())
                     .forEach(finding -> print(finding.result(), finding.text()));
+            SocketTimeouts.warnings(context).forEach(warning -> print(Result.WARN, warning));
         }
         exit.accept(status);
     }

@@ -1,0 +1,65 @@
+package io.leasehold.spring.autoconfigure.internal.jdbc;
+
+import io.leasehold.internal.BoundedCall;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.factory.ListableBeanFactory;
+
+/**
+ * Finds the data sources whose statements would wait forever for a server that has gone silent. The lease has its own
+ * timeout, so the leader would keep it meanwhile. This applies with every store.
+ */
+public final class SocketTimeouts {
+    private static final Logger LOG = LoggerFactory.getLogger(SocketTimeouts.class);
+    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final String IN_MILLISECONDS = "socketTimeout=20000 (milliseconds)";
+
+    /** By product name. Other drivers may be embedded, or may not report their timeout. */
+    private static final Map<String, String> SETTINGS =
+            Map.of("PostgreSQL", "socketTimeout=20 (seconds)", "MySQL", IN_MILLISECONDS, "MariaDB", IN_MILLISECONDS);
+
+    private SocketTimeouts() {}
+
+    /** Returns a warning for each data source that is known to have no timeout. Connects to each one. */
+    public static List<String> warnings(ListableBeanFactory beans) {
+        return Stream.of(beans.getBeanNamesForType(DataSource.class))
+                .flatMap(name -> missingSetting(name, beans).map(setting -> warning(name, setting)).stream())
+                .toList();
+    }
+
+    private static String warning(String name, String setting) {
+        return "The connections of the DataSource '" + name + "' have no socket timeout, so the leader's work can hang"
+                + " after a failover of the database. Add " + setting + " to the JDBC URL. The timeout must exceed"
+                + " your longest statement";
+    }
+
+    private static Optional<String> missingSetting(String name, ListableBeanFactory beans) {
+        try {
+            DataSource dataSource = beans.getBean(name, DataSource.class);
+            return BoundedCall.run(() -> missingSetting(dataSource), LIMIT, call -> call.cancel(true));
+        } catch (BeansException | ExecutionException | TimeoutException e) {
+            LOG.debug("Can't read the socket timeout of the DataSource '{}'", name, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<String> missingSetting(DataSource dataSource) throws SQLException {
+        try (Connection connection = dataSource.getConnection()) {
+            String setting = SETTINGS.get(connection.getMetaData().getDatabaseProductName());
+            return setting != null && connection.getNetworkTimeout() == 0 ? Optional.of(setting) : Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.leasehold.spring.transaction;
+
+import static io.leasehold.spring.transaction.OrderApplication.runner;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.spring.autoconfigure.CheckOutput;
+import java.sql.SQLException;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** {@code --lease.check} names connections without a socket timeout, and keeps its exit code. */
+@NullMarked
+@Tag("servers")
+class SocketTimeoutCheckTest {
+    private final String embedded = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+
+    @ParameterizedTest
+    @CsvSource({"POSTGRESQL, socketTimeout=20", "MARIADB, socketTimeout=20000", "MYSQL, socketTimeout=20000"})
+    void theAdvisedSettingEndsTheWarning(Database database, String setting) throws SQLException {
+        String url = database.create();
+
+        assertThat(CheckOutput.of(runner(url)))
+                .contains("warn  The connections of the DataSource 'dataSource' have no socket timeout")
+                .contains("Add " + setting + " ", "longest statement", "exit 0");
+        assertThat(CheckOutput.of(runner(url + "&" + setting)))
+                .doesNotContain("socket timeout")
+                .contains("exit 0");
+        try (var connection = new DriverManagerDataSource(url + "&" + setting).getConnection()) {
+            assertThat(connection.getNetworkTimeout()).isEqualTo(20_000);
+        }
+    }
+
+    @Test
+    void aTimeoutAmongThePoolsPropertiesCounts() throws SQLException {
+        assertThat(CheckOutput.of(runner(Database.POSTGRESQL.create())
+                        .withPropertyValues("spring.datasource.hikari.data-source-properties.socketTimeout=20")))
+                .doesNotContain("socket timeout")
+                .contains("exit 0");
+    }
+
+    @Test
+    void theApplicationsDatabaseIsCheckedIfTheLeaseIsElsewhere() throws SQLException {
+        String url = Database.POSTGRESQL.create();
+
+        assertThat(CheckOutput.of(runner(() -> new DriverManagerDataSource(url), embedded)))
+                .containsOnlyOnce("no socket timeout")
+                .contains("DataSource 'application'", "exit 0");
+    }
+
+    @Test
+    void anEmbeddedOrUnusableDataSourceGetsNoWarning() {
+        assertThat(CheckOutput.of(runner(() -> new DriverManagerDataSource(embedded), embedded)
+                        .withBean("unusable", DataSource.class, () -> new DriverManagerDataSource("jdbc:none:"))))
+                .doesNotContain("socket timeout")
+                .contains("exit 0");
+    }
+}
