@@ -24,7 +24,8 @@ public final class PostgresServer {
         }
     }
 
-    static EmbeddedPostgres.Builder builder() {
+    /** Configures a private server. */
+    public static EmbeddedPostgres.Builder builder() {
         return EmbeddedPostgres.builder()
                 .setOverrideWorkingDirectory(
                         Path.of("target", "embedded-postgres").toFile())
