@@ -104,6 +104,7 @@ class ArchitectureTest {
                         "MongoCalls", // The driver's timeout doesn't cover a blocked socket write.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
                         "TimeLimit", // The SDK's timeout doesn't cover the look-up of credentials.
+                        "TokenRefresh", // A credential plug-in can take longer than a request may.
                         "PodProcess"); // Checks in the background that its pod is visible.
     }
 

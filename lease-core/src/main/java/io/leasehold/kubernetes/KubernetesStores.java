@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -124,10 +123,6 @@ public final class KubernetesStores implements Closeable {
      * @throws IllegalStateException if neither the options nor the client name a namespace
      */
     public static KubernetesStores of(KubernetesClient application, KubernetesStores.Options options) {
-        return of(application, options, System::nanoTime);
-    }
-
-    static KubernetesStores of(KubernetesClient application, Options options, LongSupplier nanoTime) {
         String namespace = options.namespace() != null ? options.namespace() : application.getNamespace();
         if (namespace == null || namespace.isBlank()) {
             throw new IllegalStateException(
@@ -148,13 +143,13 @@ public final class KubernetesStores implements Closeable {
         // In the builder, this flag would add the current context's credentials. Here it only enables token refresh.
         config.setAutoConfigure(original.getAutoConfigure());
         RetryAfter retryAfter = new RetryAfter();
-        Supplier<KubernetesClient> factory = () -> newClient(config, retryAfter, nanoTime);
+        Supplier<KubernetesClient> factory = () -> newClient(config, retryAfter);
         return new KubernetesStores(factory, namespace, options.timeout().multipliedBy(2), retryAfter);
     }
 
-    private static KubernetesClient newClient(Config config, RetryAfter retryAfter, LongSupplier nanoTime) {
+    private static KubernetesClient newClient(Config config, RetryAfter retryAfter) {
         HttpClient.Factory factory = HttpClientUtils.getHttpClientFactory();
-        TokenRefresh tokens = new TokenRefresh(config, factory, nanoTime);
+        TokenRefresh tokens = new TokenRefresh(config, factory);
         return new KubernetesClientBuilder()
                 .withConfig(config)
                 .withHttpClientFactory(factory)

@@ -14,7 +14,6 @@ import io.leasehold.store.WriteOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -23,7 +22,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The kubeconfig names a script that prints a token. The script waits while the file with that token is missing. */
+/**
+ * The kubeconfig names a script that prints a token. The script waits while the file with that token is missing. The
+ * first request starts a refresh.
+ */
 @NullMarked
 @Tag("servers")
 class CredentialPluginTest {
@@ -48,8 +50,6 @@ class CredentialPluginTest {
             - {name: a, user: {exec: {apiVersion: client.authentication.k8s.io/v1, command: "%s"}}}
             """;
 
-    private final AtomicLong nowNs = new AtomicLong();
-
     @AutoClose
     private final MockApiServer api = new MockApiServer();
 
@@ -68,7 +68,7 @@ class CredentialPluginTest {
         try (KubernetesClient application = new KubernetesClientBuilder()
                 .withConfig(Config.fromKubeconfig(kubeconfig.toFile()))
                 .build()) {
-            stores = KubernetesStores.of(application, MockApiServer.PATIENT, nowNs::get);
+            stores = KubernetesStores.of(application, MockApiServer.PATIENT);
         }
         lease = stores.lease("orders");
         Files.writeString(directory.resolve("runs"), "");
@@ -88,10 +88,6 @@ class CredentialPluginTest {
         return Files.readAllLines(directory.resolve("runs")).size();
     }
 
-    private void passAnInterval() {
-        nowNs.addAndGet(TokenRefresh.INTERVAL.toNanos());
-    }
-
     /** Writes the lease, and returns the header that the server has seen. */
     private String write() throws LeaseStoreException {
         LeaseSnapshot seen = lease.read();
@@ -104,12 +100,7 @@ class CredentialPluginTest {
     @Test
     void callsUseTheCurrentTokenWhileOneRunOfThePluginIsSlow() throws Exception {
         assertThat(write()).isEqualTo("Bearer first");
-        assertThat(runs()).isZero();
-
-        passAnInterval();
-        assertThat(write()).isEqualTo("Bearer first");
         await().until(() -> runs() == 1);
-        passAnInterval();
         assertThat(write()).isEqualTo("Bearer first");
         assertThat(runs()).isOne();
 
@@ -122,15 +113,11 @@ class CredentialPluginTest {
         Path kubeconfig = directory.resolve("kubeconfig");
         String intact = Files.readString(kubeconfig);
         Files.writeString(kubeconfig, "{");
-        passAnInterval();
         assertThat(write()).isEqualTo("Bearer first");
 
-        Files.writeString(kubeconfig, intact);
         issue("second");
-        await().ignoreExceptions().until(() -> {
-            passAnInterval();
-            return write().equals("Bearer second");
-        });
+        Files.writeString(kubeconfig, intact);
+        await().until(() -> write().equals("Bearer second"));
     }
 
     @Test
@@ -141,6 +128,5 @@ class CredentialPluginTest {
         issue("second");
 
         assertThat(write()).isEqualTo("Bearer second");
-        assertThat(runs()).isOne();
     }
 }
