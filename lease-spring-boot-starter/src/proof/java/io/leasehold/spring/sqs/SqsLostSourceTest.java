@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 class SqsLostSourceTest extends LostSourceContract {
     private static final SqsTechnology SQS = new SqsTechnology();
 
+    private String suffix = "";
+
     SqsLostSourceTest() {
         super(SQS);
     }
@@ -33,6 +35,22 @@ class SqsLostSourceTest extends LostSourceContract {
     protected void awaitResponse() {
         int before = SQS.polls().ended();
         await().until(() -> SQS.polls().ended() > before || SQS.polls().open() == 0);
+    }
+
+    @Override
+    protected String destination() {
+        return super.destination() + suffix;
+    }
+
+    @Test
+    @Tag("full")
+    void theStandbyTakesOverAFifoQueue() {
+        suffix = ".fifo";
+        try {
+            theStandbyTakesOverIfOnlyTheLeaderLosesItsSource();
+        } finally {
+            suffix = "";
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.leasehold.spring.support.BootModules;
 import io.leasehold.spring.support.ListenerTechnology;
 import java.io.IOException;
 import java.net.URI;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -107,7 +108,9 @@ final class SqsTechnology implements ListenerTechnology {
     public void publish(String destination, String text) {
         String url = urlOf(destination);
         broker().admin()
-                .sendMessage(request -> request.queueUrl(url).messageBody(text))
+                .sendMessage(request -> request.queueUrl(url)
+                        .messageBody(text)
+                        .messageGroupId(destination.endsWith(".fifo") ? "all" : null))
                 .join();
     }
 
@@ -138,7 +141,12 @@ final class SqsTechnology implements ListenerTechnology {
 
     /** A refused message reappears after the visibility timeout, so that is short. */
     private String urlOf(String queue) {
-        return create(queue, Map.of(QueueAttributeName.VISIBILITY_TIMEOUT, "2"));
+        Map<QueueAttributeName, String> attributes = new EnumMap<>(Map.of(QueueAttributeName.VISIBILITY_TIMEOUT, "2"));
+        if (queue.endsWith(".fifo")) {
+            attributes.put(QueueAttributeName.FIFO_QUEUE, "true");
+            attributes.put(QueueAttributeName.CONTENT_BASED_DEDUPLICATION, "true");
+        }
+        return create(queue, attributes);
     }
 
     private String create(String queue, Map<QueueAttributeName, String> attributes) {

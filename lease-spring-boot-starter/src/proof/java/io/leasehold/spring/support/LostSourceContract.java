@@ -94,7 +94,7 @@ public abstract class LostSourceContract {
     }
 
     @Test
-    void theStandbyTakesOverIfOnlyTheLeaderLosesItsSource() {
+    protected void theStandbyTakesOverIfOnlyTheLeaderLosesItsSource() {
         theStandbyTakesOverAfter(routes.get(0)::down);
     }
 
@@ -141,7 +141,7 @@ public abstract class LostSourceContract {
         }
     }
 
-    /** @param timeouts the leader's properties that let its client give up soon */
+    /** The leader gets these properties, so that its client gives up soon. */
     protected final void theStandbyTakesOverIfTheSourceGoesSilent(String... timeouts) {
         theStandbyTakesOverAfter(routes.get(0)::swallowReplies, timeouts);
     }
@@ -198,7 +198,7 @@ public abstract class LostSourceContract {
         return replica;
     }
 
-    protected final String destination() {
+    protected String destination() {
         return getClass().getSimpleName() + "-" + destinations;
     }
 
