@@ -62,9 +62,9 @@ final class ManagedContainer {
         return container.isDisconnected();
     }
 
-    /** Whether it runs, and doesn't count as failed for lack of a connection. */
+    /** Whether it runs, and neither lacks a connection nor hangs in its start. */
     boolean consumes() {
-        return isRunning() && !streak.isDisconnected();
+        return isRunning() && streak.failure() == null;
     }
 
     /** Empty unless the container is a stream, which reconnects by itself. */

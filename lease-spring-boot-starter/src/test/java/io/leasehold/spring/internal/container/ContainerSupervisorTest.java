@@ -20,10 +20,12 @@ import io.leasehold.spring.internal.CallLimit;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Replica;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +48,17 @@ class ContainerSupervisorTest {
 
     private final LeaderLease lease = new LeaderLease(SETTINGS, MemoryStores.lease(), null);
     private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
+    private final AtomicBoolean disconnected = new AtomicBoolean();
     private final FakeContainer container = new FakeContainer("feed").onStart(() -> failure.set(null));
     private final ListenerContainer reporting = new ListenerContainer("feed", container) {
         @Override
         protected @Nullable String failure() {
             return failure.get();
+        }
+
+        @Override
+        protected boolean isDisconnected() {
+            return disconnected.get();
         }
     };
     private final TestClock clock = TestClock.stopped();
@@ -103,6 +111,62 @@ class ContainerSupervisorTest {
         }
 
         assertThat(term.isSurrendering()).isFalse();
+    }
+
+    @Test
+    void aContainerWithoutAConnectionForATtlCountsAsStoppedUntilItHasOne() {
+        start();
+        // A running call delays the offer.
+        Admission admission = group.admission();
+        assertThat(admission.beginCall(Caller.SCHEDULER, "a job", new CallLimit(null))).isTrue();
+        try {
+            disconnected.set(true);
+            pollAfter(1);
+            pollAfter(SETTINGS.ttl().toMillis());
+            assertThat(group.status().stopped()).containsExactly("feed");
+            assertThat(group.status().startFailure()).contains("has had no connection");
+            assertThat(group.isDegraded()).isTrue();
+
+            disconnected.set(false);
+            pollAfter(1);
+        } finally {
+            admission.endCall();
+        }
+
+        assertThat(group.status().running()).containsExactly("feed");
+        assertThat(container.calls()).containsExactly("start");
+        assertThat(term.isSurrendering()).isFalse();
+    }
+
+    @Test
+    void shortLossesOfTheConnectionDoNotAddUpButALongOneEndsTheTerm() {
+        start();
+        for (int i = 0; i < 5; i++) {
+            disconnected.set(true);
+            pollAfter(1);
+            pollAfter(SETTINGS.ttl().toMillis() - 1);
+            disconnected.set(false);
+            pollAfter(1);
+        }
+        assertThat(group.status().startFailures()).isZero();
+
+        disconnected.set(true);
+        pollAfter(1);
+        pollAfter(SETTINGS.ttl().toMillis());
+
+        assertThat(Terms.of(term).wasOffered()).isTrue();
+    }
+
+    @Test
+    void aFailedContainerCountsAsStoppedUntilItsStartHasReturned() {
+        List<List<String>> stopped = new ArrayList<>();
+        start();
+        breakDown();
+        container.onStart(() -> stopped.add(group.status().stopped()));
+
+        pollAfter(1000);
+
+        assertThat(stopped).containsExactly(List.of("feed"));
     }
 
     @Test
