@@ -89,7 +89,7 @@ final class JobTask {
         Object target = AopProxyUtils.getSingletonTarget(job.bean());
         if (target != null && job.bean() instanceof Advised proxy) {
             for (Advisor advisor : proxy.getAdvisors()) {
-                if (advisor.getAdvice() instanceof RunningCalls calls) {
+                if (advisor.getAdvice() instanceof ExclusiveCalls calls) {
                     return calls.endOfCall(target, job.method());
                 }
             }

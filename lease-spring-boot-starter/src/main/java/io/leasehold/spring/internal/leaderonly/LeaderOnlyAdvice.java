@@ -8,7 +8,7 @@ import io.leasehold.spring.internal.Admission.Caller;
 import io.leasehold.spring.internal.CutOff;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.ThreadTransaction;
-import io.leasehold.spring.internal.job.RunningCalls;
+import io.leasehold.spring.internal.job.ExclusiveCalls;
 import io.leasehold.spring.internal.job.ScheduledRun;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -263,7 +263,7 @@ public final class LeaderOnlyAdvice {
         return new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
     }
 
-    private final class FirstCheck implements MethodInterceptor, RunningCalls {
+    private final class FirstCheck implements MethodInterceptor, ExclusiveCalls {
         @Override
         public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
             return LeaderOnlyAdvice.this.invoke(invocation);
