@@ -12,9 +12,6 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.ImportSelector;
-import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 
 /** Lets Spring Integration endpoints and Spring Cloud Stream bindings follow a lease. */
@@ -39,19 +36,6 @@ final class LeaseIntegrationAutoConfiguration {
     @ConditionalOnMissingBean
     FlowWarnings leaseFlowWarnings(ConfigurableApplicationContext context) {
         return new FlowWarnings(context);
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(name = "org.springframework.kafka.listener.MessageListenerContainer")
-    @Import(KafkaConnectionsSelector.class)
-    static class KafkaConfiguration {}
-
-    /** Imports by name, because the class is private to its package. */
-    static final class KafkaConnectionsSelector implements ImportSelector {
-        @Override
-        public String[] selectImports(AnnotationMetadata importing) {
-            return new String[] {"io.leasehold.spring.kafka.KafkaConnections"};
-        }
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -15,6 +15,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
@@ -32,6 +33,12 @@ final class LeaseKafkaAutoConfiguration {
     @ConditionalOnMissingBean(name = "leaseKafkaHandlers")
     ListenerBeans leaseKafkaHandlers(ConfigurableListableBeanFactory beans) {
         return new ListenerBeans(beans, "leaseKafkaListeners", GenericMessageListener.class);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    KafkaConnections leaseKafkaConnections() {
+        return new KafkaConnections();
     }
 
     @Bean
