@@ -189,7 +189,8 @@ public final class RunningCalls {
         private void endReport() {
             if (reported) {
                 reported = false;
-                LOG.info("Lease {}: {} no longer hangs, {} after it began", lease, subject, LeaseClock.seconds(ageNs()));
+                LOG.info(
+                        "Lease {}: {} no longer hangs, {} after it began", lease, subject, LeaseClock.seconds(ageNs()));
             }
         }
 

@@ -153,8 +153,9 @@ public final class KubernetesStores implements Closeable {
         return new KubernetesClientBuilder()
                 .withConfig(config)
                 .withHttpClientFactory(factory)
-                .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor(TokenRefreshInterceptor.NAME, tokens)
-                        .addOrReplaceInterceptor(RetryAfter.class.getName(), retryAfter))
+                .withHttpClientBuilderConsumer(
+                        http -> http.addOrReplaceInterceptor(TokenRefreshInterceptor.NAME, tokens)
+                                .addOrReplaceInterceptor(RetryAfter.class.getName(), retryAfter))
                 .build();
     }
 

@@ -21,8 +21,8 @@ final class S3Errors {
     private static final Set<Integer> REJECTIONS = Set.of(400, 403, 405, 411, 501);
 
     /** The codes that have such a status, although the same request can succeed later. */
-    private static final Pattern TEMPORARY =
-            Pattern.compile("Timeout|Throttl|SlowDown|LimitExceeded|Quota|Skewed|RequestExpired|IncompleteBody|BadDigest");
+    private static final Pattern TEMPORARY = Pattern.compile(
+            "Timeout|Throttl|SlowDown|LimitExceeded|Quota|Skewed|RequestExpired|IncompleteBody|BadDigest");
 
     private S3Errors() {}
 

@@ -66,7 +66,8 @@ class ExplorerTest {
             Set<Kind> own = EnumSet.of(Kind.STEPS, Kind.HEARS, Kind.WORK_STOPS);
             while (explorer.view(at[0], 0).heldEpoch() == 0) {
                 at[0] = explorer.successors(at[0]).stream()
-                        .filter(next -> next.event().process() == 0 && own.contains(next.event().kind()))
+                        .filter(next -> next.event().process() == 0
+                                && own.contains(next.event().kind()))
                         .findFirst()
                         .orElseThrow(() -> new AssertionError("A waits in the world: " + world))
                         .state();

@@ -64,7 +64,8 @@ class CredentialPluginTest {
         assertThat(plugin.toFile().setExecutable(true)).isTrue();
         issue("first");
         Path kubeconfig = Files.writeString(
-                directory.resolve("kubeconfig"), KUBECONFIG.formatted(api.client().getMasterUrl(), plugin));
+                directory.resolve("kubeconfig"),
+                KUBECONFIG.formatted(api.client().getMasterUrl(), plugin));
         try (KubernetesClient application = new KubernetesClientBuilder()
                 .withConfig(Config.fromKubeconfig(kubeconfig.toFile()))
                 .build()) {

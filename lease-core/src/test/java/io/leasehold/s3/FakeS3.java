@@ -70,7 +70,8 @@ public final class FakeS3 implements AutoCloseable {
         }
 
         static Reply error(int status, String code, String message) {
-            return new Reply(status, "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>", null);
+            return new Reply(
+                    status, "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>", null);
         }
     }
 

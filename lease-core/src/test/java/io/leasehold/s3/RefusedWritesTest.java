@@ -66,7 +66,9 @@ class RefusedWritesTest {
         assertClaims(2);
         assertClaims(3);
 
-        assertThat(server.takeRequests()).filteredOn("PUT leases/orders"::equals).hasSize(3);
+        assertThat(server.takeRequests())
+                .filteredOn("PUT leases/orders"::equals)
+                .hasSize(3);
     }
 
     @Test

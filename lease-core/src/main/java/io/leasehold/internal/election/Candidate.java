@@ -26,7 +26,8 @@ public record Candidate(
 
     /** Names the stores that a step calls, at the start of a sentence. */
     String describeStores() {
-        return "The lease at " + store.location() + (stateStore == null ? "" : " or its state at " + stateStore.location());
+        return "The lease at " + store.location()
+                + (stateStore == null ? "" : " or its state at " + stateStore.location());
     }
 
     long renewIntervalNs() {

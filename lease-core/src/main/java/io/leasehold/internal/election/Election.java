@@ -377,7 +377,9 @@ public final class Election {
                 counters.unverifiedStreak(),
                 hang == null && memory.isReachable(),
                 hang != null ? hang : memory.lastFailure(),
-                current != null && confirmed != null ? current.recorder().renewals().stateFailure() : stores.stateFailure(),
+                current != null && confirmed != null
+                        ? current.recorder().renewals().stateFailure()
+                        : stores.stateFailure(),
                 record == null ? "" : record.terms());
     }
 }

@@ -66,7 +66,8 @@ final class RenewalRecorder {
                 LOG.info("Lease {}: the blocked call to the state has returned", term.leaseName());
             }
         } else if (stateFailure() == null && term.lastConfirmed().since(busySince) >= ttl.toNanos()) {
-            stateHang = HangDetector.describe("The state at " + Objects.requireNonNull(states).location(), ttl);
+            stateHang = HangDetector.describe(
+                    "The state at " + Objects.requireNonNull(states).location(), ttl);
             LOG.warn("Lease {}: this instance can't commit while a call is blocked. {}", term.leaseName(), stateHang);
         }
     }

@@ -27,8 +27,9 @@ class ContainerEndpoint extends InboundEndpoint {
 
     ContainerEndpoint(AbstractEndpoint endpoint, ApplicationContext context) {
         super(endpoint);
-        this.technologies = SingletonSupplier.of(() ->
-                context.getBeanProvider(ContainerConnections.class, false).stream().toList());
+        this.technologies =
+                SingletonSupplier.of(() -> context.getBeanProvider(ContainerConnections.class, false).stream()
+                        .toList());
         this.relatedBeans = SingletonSupplier.of(() -> relatedBeans(endpoint, context));
     }
 
@@ -60,8 +61,9 @@ class ContainerEndpoint extends InboundEndpoint {
     @Override
     final boolean isDisconnected(Duration ttl) {
         List<Boolean> disconnected = technologies.obtain().stream()
-                .flatMap(technology ->
-                        candidates(technology).filter(technology::isRunningContainer).map(technology::isDisconnected))
+                .flatMap(technology -> candidates(technology)
+                        .filter(technology::isRunningContainer)
+                        .map(technology::isDisconnected))
                 .toList();
         return !disconnected.isEmpty() && !disconnected.contains(false) && !handlesMessages();
     }

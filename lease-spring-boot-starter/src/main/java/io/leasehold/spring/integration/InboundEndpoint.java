@@ -24,7 +24,10 @@ class InboundEndpoint {
     private static final String PUB_SUB = "com.google.cloud.spring.pubsub.integration.inbound.";
 
     /** The binder that has created an endpoint, and what the endpoint reads. */
-    record Origin(ApplicationContext binderContext, String destination, @Nullable String group) {}
+    record Origin(
+            ApplicationContext binderContext,
+            String destination,
+            @Nullable String group) {}
 
     private final AbstractEndpoint endpoint;
     private final AtomicInteger messages = new AtomicInteger();

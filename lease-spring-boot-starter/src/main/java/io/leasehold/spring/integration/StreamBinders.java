@@ -60,7 +60,10 @@ final class StreamBinders implements DefaultBinderFactory.Listener {
                         .toList();
                 binder.setConsumerEndpointCustomizer((endpoint, destination, group) -> {
                     injected.forEach(customizer -> customizer.configure(endpoint, destination, group));
-                    CREATED.set(endpoint instanceof MessageProducerSupport producer ? new Created(producer, new Origin(context, destination, group)) : null);
+                    CREATED.set(
+                            endpoint instanceof MessageProducerSupport producer
+                                    ? new Created(producer, new Origin(context, destination, group))
+                                    : null);
                 });
             }
         }

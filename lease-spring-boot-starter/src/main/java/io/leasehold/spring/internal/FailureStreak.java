@@ -95,7 +95,8 @@ public final class FailureStreak {
         waiting = true;
         disconnected = true;
         nextAttemptNs = clock.nanoTime();
-        failure = subject + " has had no connection to its source for " + LeaseClock.seconds(settings.ttl().toNanos());
+        failure = subject + " has had no connection to its source for "
+                + LeaseClock.seconds(settings.ttl().toNanos());
         return failure;
     }
 

@@ -36,7 +36,8 @@ final class KafkaConnections implements ContainerConnections, ApplicationListene
     public synchronized Stream<?> reading(Set<String> topics, @Nullable String group) {
         return List.copyOf(containers.keySet()).stream()
                 .filter(container -> group == null || group.equals(container.getGroupId()))
-                .filter(container -> topicsOf(container.getContainerProperties()).anyMatch(topics::contains));
+                .filter(container ->
+                        topicsOf(container.getContainerProperties()).anyMatch(topics::contains));
     }
 
     private static Stream<String> topicsOf(ContainerProperties properties) {

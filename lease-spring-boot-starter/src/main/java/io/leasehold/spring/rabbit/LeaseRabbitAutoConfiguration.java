@@ -79,11 +79,16 @@ final class LeaseRabbitAutoConfiguration {
                                         failures,
                                         connections,
                                         phaseTimeout))),
-                beans.entrySet().stream().map(bean -> adapt(bean.getKey(), bean.getValue(), failures, connections, phaseTimeout)));
+                beans.entrySet().stream()
+                        .map(bean -> adapt(bean.getKey(), bean.getValue(), failures, connections, phaseTimeout)));
     }
 
     private static ListenerContainer adapt(
-            String name, Object found, ConsumerFailures failures, RabbitConnections connections, Duration phaseTimeout) {
+            String name,
+            Object found,
+            ConsumerFailures failures,
+            RabbitConnections connections,
+            Duration phaseTimeout) {
         SmartLifecycle container = (SmartLifecycle) found;
         if (container instanceof AbstractMessageListenerContainer known) {
             return new RabbitContainer(name, known, failures, connections, phaseTimeout);

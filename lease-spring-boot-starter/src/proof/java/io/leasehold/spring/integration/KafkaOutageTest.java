@@ -60,7 +60,8 @@ class KafkaOutageTest {
         try (MessagingInstance leader = start(listener, "127.0.0.1:" + route.port());
                 MessagingInstance standby = start(listener, kafka.address())) {
             Outages.assertHandles(leader, this::publish);
-            Outages.assertLeftAlone(leader, () -> Renewals.awaitSome(leader.replica().lease()));
+            Outages.assertLeftAlone(
+                    leader, () -> Renewals.awaitSome(leader.replica().lease()));
 
             route.down();
 
@@ -77,16 +78,19 @@ class KafkaOutageTest {
 
     private MessagingInstance start(String listener, String address) {
         Class<?> beans = listener.equals("orders") ? Flow.class : MessagingBeans.StreamFunction.class;
-        return MessagingInstance.start(store, List.of(beans), context -> TestPropertyValues.of(
-                        "lease.listeners=" + listener,
-                        "topic=" + topic,
-                        "spring.kafka.bootstrap-servers=" + address,
-                        "spring.kafka.consumer.value-deserializer=org.apache.kafka.common.serialization.ByteArrayDeserializer",
-                        "spring.cloud.stream.default-binder=kafka",
-                        "spring.cloud.stream.bindings.orders-in-0.destination=" + topic)
-                .and(SHORT_WAITS.entrySet().stream()
-                        .map(setting -> "spring.cloud.stream.kafka.binder.consumer-properties." + setting))
-                .applyTo(context));
+        return MessagingInstance.start(
+                store,
+                List.of(beans),
+                context -> TestPropertyValues.of(
+                                "lease.listeners=" + listener,
+                                "topic=" + topic,
+                                "spring.kafka.bootstrap-servers=" + address,
+                                "spring.kafka.consumer.value-deserializer=org.apache.kafka.common.serialization.ByteArrayDeserializer",
+                                "spring.cloud.stream.default-binder=kafka",
+                                "spring.cloud.stream.bindings.orders-in-0.destination=" + topic)
+                        .and(SHORT_WAITS.entrySet().stream()
+                                .map(setting -> "spring.cloud.stream.kafka.binder.consumer-properties." + setting))
+                        .applyTo(context));
     }
 
     static class Flow {

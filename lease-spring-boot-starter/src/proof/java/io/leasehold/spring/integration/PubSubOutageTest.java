@@ -127,12 +127,11 @@ class PubSubOutageTest {
     }
 
     private MessagingInstance start(String source, int port, String... properties) {
-        List<Class<?>> beans =
-                switch (source) {
-                    case "adapter" -> List.of(Adapter.class, Activator.class);
-                    case "poller" -> List.of(Poller.class);
-                    default -> List.of(StreamFunction.class);
-                };
+        List<Class<?>> beans = switch (source) {
+            case "adapter" -> List.of(Adapter.class, Activator.class);
+            case "poller" -> List.of(Poller.class);
+            default -> List.of(StreamFunction.class);
+        };
         String[] all = StringUtils.addStringToArray(properties, "lease.listeners=*");
         return MessagingInstance.onPubSub("127.0.0.1:" + port, store, beans, all);
     }

@@ -160,24 +160,26 @@ class RabbitOutageTest {
     }
 
     private MessagingInstance start(String source, int port, String... properties) {
-        List<Class<?>> beans =
-                switch (source) {
-                    case "simple", "direct" -> List.of(Connections.class, Annotated.class);
-                    case "adapter" -> List.of(Connections.class, Adapter.class);
-                    case "flow" -> List.of(Connections.class, Flow.class);
-                    default -> List.of(MessagingBeans.StreamFunction.class);
-                };
-        return MessagingInstance.start(store, beans, context -> TestPropertyValues.of(
-                        "lease.listeners=" + (source.endsWith("binding") ? "orders-in-0" : "orders"),
-                        "queue=" + queue,
-                        "type=" + (source.startsWith("direct") ? "direct" : "simple"),
-                        "spring.rabbitmq.host=127.0.0.1",
-                        "spring.rabbitmq.port=" + port,
-                        "spring.cloud.stream.default-binder=rabbit",
-                        "spring.cloud.stream.bindings.orders-in-0.destination=" + destination,
-                        "spring.cloud.stream.rabbit.bindings.orders-in-0.consumer.container-type=${type}")
-                .and(properties)
-                .applyTo(context));
+        List<Class<?>> beans = switch (source) {
+            case "simple", "direct" -> List.of(Connections.class, Annotated.class);
+            case "adapter" -> List.of(Connections.class, Adapter.class);
+            case "flow" -> List.of(Connections.class, Flow.class);
+            default -> List.of(MessagingBeans.StreamFunction.class);
+        };
+        return MessagingInstance.start(
+                store,
+                beans,
+                context -> TestPropertyValues.of(
+                                "lease.listeners=" + (source.endsWith("binding") ? "orders-in-0" : "orders"),
+                                "queue=" + queue,
+                                "type=" + (source.startsWith("direct") ? "direct" : "simple"),
+                                "spring.rabbitmq.host=127.0.0.1",
+                                "spring.rabbitmq.port=" + port,
+                                "spring.cloud.stream.default-binder=rabbit",
+                                "spring.cloud.stream.bindings.orders-in-0.destination=" + destination,
+                                "spring.cloud.stream.rabbit.bindings.orders-in-0.consumer.container-type=${type}")
+                        .and(properties)
+                        .applyTo(context));
     }
 
     static class Connections {
@@ -203,9 +205,10 @@ class RabbitOutageTest {
                 ConnectionFactory connections, Environment settings) {
             DirectRabbitListenerContainerFactory direct = new DirectRabbitListenerContainerFactory();
             direct.setMonitorInterval(200L);
-            AbstractRabbitListenerContainerFactory<?> factory = settings.getRequiredProperty("type").equals("direct")
-                    ? direct
-                    : new SimpleRabbitListenerContainerFactory();
+            AbstractRabbitListenerContainerFactory<?> factory =
+                    settings.getRequiredProperty("type").equals("direct")
+                            ? direct
+                            : new SimpleRabbitListenerContainerFactory();
             factory.setConnectionFactory(connections);
             factory.setRecoveryInterval(200L);
             return factory;

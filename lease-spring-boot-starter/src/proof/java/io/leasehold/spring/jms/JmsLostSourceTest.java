@@ -31,14 +31,14 @@ class JmsLostSourceTest extends LostSourceContract {
     /** An attempt to connect waits for the call timeout, and a stop waits for that attempt. */
     @Override
     protected List<String> connectingTo(int port) {
-        return List.of("spring.artemis.broker-url=tcp://127.0.0.1:" + port + "?useTopologyForLoadBalancing=false&callTimeout=2000${timeouts:}");
+        return List.of("spring.artemis.broker-url=tcp://127.0.0.1:" + port
+                + "?useTopologyForLoadBalancing=false&callTimeout=2000${timeouts:}");
     }
 
     @Test
     @Tag("full")
     void theStandbyTakesOverFromASilentSource() {
-        theStandbyTakesOverIfTheSourceGoesSilent(
-                "timeouts=&clientFailureCheckPeriod=500&connectionTTL=2000");
+        theStandbyTakesOverIfTheSourceGoesSilent("timeouts=&clientFailureCheckPeriod=500&connectionTTL=2000");
     }
 
     /** The container drops its consumer after such an exception, and backs off as it does after a lost connection. */

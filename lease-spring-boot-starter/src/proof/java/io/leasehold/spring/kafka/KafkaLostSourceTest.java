@@ -85,6 +85,7 @@ class KafkaLostSourceTest extends LostSourceContract {
     private static boolean hasResponses(MessageListenerContainer container) {
         return container.metrics().values().stream()
                 .flatMap(metrics -> metrics.values().stream())
-                .anyMatch(metric -> metric.metricName().name().equals("response-total") && (double) metric.metricValue() > 0);
+                .anyMatch(metric ->
+                        metric.metricName().name().equals("response-total") && (double) metric.metricValue() > 0);
     }
 }

@@ -166,7 +166,8 @@ class SilentPrimaryTest {
     private static void assertWorkResumes(ReplicatedPostgres database, long last) {
         await().until(() -> lastOrder(database) > last);
         List<Long> orders = database.onReplica().queryForList("select number from orders order by number", Long.class);
-        assertThat(orders).isEqualTo(LongStream.rangeClosed(1, orders.size()).boxed().toList());
+        assertThat(orders)
+                .isEqualTo(LongStream.rangeClosed(1, orders.size()).boxed().toList());
     }
 
     private static long lastOrder(ReplicatedPostgres database) {

@@ -147,7 +147,9 @@ class IncidentsTest extends RecordedTest {
     }
 
     @Test
-    @Fires(value = "LeaseStopNotConfirmed", perhaps = {"LeaseWorkHangs", "LeaseHasNoLeader"})
+    @Fires(
+            value = "LeaseStopNotConfirmed",
+            perhaps = {"LeaseWorkHangs", "LeaseHasNoLeader"})
     void aJobOutlastsTheStepDown() throws Exception {
         site.runTime = Duration.ofDays(1);
         Target leader = start(2, site.inMemory(Report.class)).get(0);

@@ -28,8 +28,9 @@ final class Promtool {
     }
 
     static void test(String... files) throws IOException, InterruptedException {
-        Process tests = new ProcessBuilder(Stream.concat(Stream.of(PROGRAM.toString(), "test", "rules"), Stream.of(files))
-                        .toList())
+        Process tests = new ProcessBuilder(
+                        Stream.concat(Stream.of(PROGRAM.toString(), "test", "rules"), Stream.of(files))
+                                .toList())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(tests.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("processes")
 class OpenTelemetryAgentTest {
     private static final Path AGENT = Path.of("target", "opentelemetry-agent", "opentelemetry-javaagent.jar");
-    private static final Pattern SPAN =
-            Pattern.compile("'(.+)' : (\\p{XDigit}{32}) .*spring-scheduling.*(code\\.(?:function|namespace).*?=[^,}]+)");
+    private static final Pattern SPAN = Pattern.compile(
+            "'(.+)' : (\\p{XDigit}{32}) .*spring-scheduling.*(code\\.(?:function|namespace).*?=[^,}]+)");
 
     private record Span(String phase, String name, String trace, String code) {}
 

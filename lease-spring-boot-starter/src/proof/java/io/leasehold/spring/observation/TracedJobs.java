@@ -100,8 +100,7 @@ final class TracedJobs {
         // The pool has one thread, so the leader's last span has ended by then.
         pool.execute(() -> System.err.println("PHASE standby"));
         AtomicInteger ticks = new AtomicInteger();
-        var unused = pool.getScheduledExecutor()
-                .scheduleWithFixedDelay(ticks::incrementAndGet, 0, 1, TimeUnit.SECONDS);
+        var unused = pool.getScheduledExecutor().scheduleWithFixedDelay(ticks::incrementAndGet, 0, 1, TimeUnit.SECONDS);
         await().atMost(TIMEOUT).until(() -> ticks.get() >= 3);
     }
 }

@@ -225,7 +225,8 @@ public abstract class LostSourceContract {
             if (condition.getAsBoolean()) {
                 return true;
             }
-            if (leaders().allMatch(leader -> leader.lease().status().sinceConfirmed().compareTo(step) < 0)) {
+            if (leaders()
+                    .allMatch(leader -> leader.lease().status().sinceConfirmed().compareTo(step) < 0)) {
                 clock.advance(step);
             }
             return false;

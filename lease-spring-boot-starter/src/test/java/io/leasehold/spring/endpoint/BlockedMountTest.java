@@ -67,7 +67,8 @@ class BlockedMountTest {
         assertThat(health(replica).getDetails().get("reason")).asString().contains(HANG);
         assertThat(standbyGauge(replica)).isZero();
 
-        LeaseView page = LeaseView.of(replica.context().getBean(LeaderLifecycle.class), null, List.of(), clock.instant());
+        LeaseView page =
+                LeaseView.of(replica.context().getBean(LeaderLifecycle.class), null, List.of(), clock.instant());
         assertThat(page.leader()).isNull();
         assertThat(page.instance().readable()).isFalse();
         assertThat(page.instance().failure()).contains(HANG);

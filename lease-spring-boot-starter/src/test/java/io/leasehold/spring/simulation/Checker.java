@@ -152,7 +152,11 @@ final class Checker {
                         "Honesty: nothing reports that %s has had no source since %d",
                         work,
                         from);
-                require(outcomes.mayDelayOffer(from, to), "Progress: %s has stayed without a source since %d", work, from);
+                require(
+                        outcomes.mayDelayOffer(from, to),
+                        "Progress: %s has stayed without a source since %d",
+                        work,
+                        from);
             }
         }
     }
@@ -171,7 +175,10 @@ final class Checker {
             List<Attempt> runs = attempts.stream()
                     .filter(attempt -> !outcomes.mustBeRetried(attempt))
                     .toList();
-            checkIdle(work, attempts, time -> nextRun(work, runs, time) <= time && !outcomes.hasFailedToBegin(work, time));
+            checkIdle(
+                    work,
+                    attempts,
+                    time -> nextRun(work, runs, time) <= time && !outcomes.hasFailedToBegin(work, time));
         }
         List<Attempt> complete = attempts.stream().filter(outcomes::isComplete).toList();
         for (int i = 0; i < complete.size(); i++) {

@@ -71,7 +71,8 @@ final class Consumer implements SmartLifecycle {
                         queue,
                         () -> !connected.getAsBoolean()
                                 || world.sourceDown
-                                || (!instance.sourceLost && world.nextMessage(queue).isPresent()));
+                                || (!instance.sourceLost
+                                        && world.nextMessage(queue).isPresent()));
                 if (!connected.getAsBoolean() || world.sourceDown) {
                     lost |= connected.getAsBoolean();
                     return;

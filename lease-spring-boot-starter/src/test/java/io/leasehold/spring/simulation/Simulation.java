@@ -262,7 +262,9 @@ final class Simulation {
                 if (epoch > 0 && instance.isHealthy()) {
                     history.led.computeIfAbsent(work, any -> new BitSet()).set(history.now);
                     if (instance.sourceLost && work.hasSource()) {
-                        history.withoutSource.computeIfAbsent(work, any -> new BitSet()).set(history.now);
+                        history.withoutSource
+                                .computeIfAbsent(work, any -> new BitSet())
+                                .set(history.now);
                     }
                     history.terms.putIfAbsent(work.lease() + " " + work.partition() + " " + epoch, history.now);
                 }

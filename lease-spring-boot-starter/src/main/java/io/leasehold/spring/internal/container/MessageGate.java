@@ -101,7 +101,8 @@ public final class MessageGate {
     /** See {@code ListenerContainer.awaitAsWell}. */
     public CompletableFuture<Void> awaitAsWell(CompletableFuture<Void> handled) {
         Group current = group;
-        RunningCalls.Call call = current == null ? null : current.admission().calls().beginElsewhere(subject);
+        RunningCalls.Call call =
+                current == null ? null : current.admission().calls().beginElsewhere(subject);
         messages.begin();
         return handled.whenComplete((done, failure) -> {
             messages.end();

@@ -25,7 +25,9 @@ final class JobRunnable extends ScheduledMethodRunnable {
     private final Runnable action;
 
     JobRunnable(JobMethod job, Runnable task, BooleanSupplier skips, Runnable action) {
-        super(job.bean(), AopUtils.selectInvocableMethod(job.method(), job.bean().getClass()));
+        super(
+                job.bean(),
+                AopUtils.selectInvocableMethod(job.method(), job.bean().getClass()));
         this.task = task;
         this.skips = skips;
         this.action = action;

@@ -33,8 +33,8 @@ final class OneTimeJobs {
 
     /** Returns the task itself unless it belongs to a {@code @LeaderOnly} method. */
     Runnable guard(Runnable task) {
-        List<JobMethod> methods =
-                List.copyOf(byTaskAndBean.getOrDefault(task.toString(), Map.of()).values());
+        List<JobMethod> methods = List.copyOf(
+                byTaskAndBean.getOrDefault(task.toString(), Map.of()).values());
         Admission lease = commonLease(methods);
         if (lease == null) {
             return task;

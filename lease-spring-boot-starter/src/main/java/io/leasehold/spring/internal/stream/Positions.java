@@ -11,8 +11,8 @@ final class Positions {
      * keep an event's contents after it, as the recipe for server-sent events does.
      */
     static String quote(String position) {
-        String shown = position.substring(0, Math.min(position.length(), LONGEST))
-                .split("\\R", 2)[0];
+        String shown =
+                position.substring(0, Math.min(position.length(), LONGEST)).split("\\R", 2)[0];
         StringBuilder quoted = new StringBuilder("\"");
         for (char c : shown.toCharArray()) {
             if (Character.isISOControl(c)) {

@@ -186,7 +186,9 @@ final class StreamRunner {
                 "{}; reconnecting in {}{}{}",
                 failure,
                 LeaseClock.seconds(streak.pauseLeftNs()),
-                committed.map(at -> ". The committed position is " + Positions.quote(at)).orElse(""),
+                committed
+                        .map(at -> ". The committed position is " + Positions.quote(at))
+                        .orElse(""),
                 ofEvent ? ". The failed event or batch has the position " + Positions.quote(ended.eventPosition()) : "",
                 cause);
         return streak.hasFinishedARound() ? failure : null;

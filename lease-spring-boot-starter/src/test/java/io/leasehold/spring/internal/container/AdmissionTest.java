@@ -51,10 +51,12 @@ class AdmissionTest {
 
     @Test
     void nothingIsLetInBeforeTheWorkOfATermBegins() {
-        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isFalse();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null)))
+                .isFalse();
 
         listeners.beginTerm(lease.current().orElseThrow());
-        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isTrue();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null)))
+                .isTrue();
         listeners.admission().endCall();
     }
 
@@ -83,11 +85,14 @@ class AdmissionTest {
 
         container.enter();
         draining.stepDown();
-        assertThat(followers.admission().beginCall(Caller.SCHEDULER, "a job", new CallLimit(null))).isFalse();
-        assertThat(followers.admission().beginCall(Caller.WORK, "a job", new CallLimit(null))).isTrue();
+        assertThat(followers.admission().beginCall(Caller.SCHEDULER, "a job", new CallLimit(null)))
+                .isFalse();
+        assertThat(followers.admission().beginCall(Caller.WORK, "a job", new CallLimit(null)))
+                .isTrue();
         followers.admission().endCall();
         container.leave();
-        assertThat(followers.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isFalse();
+        assertThat(followers.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null)))
+                .isFalse();
         stopped.countDown();
         draining.close();
     }
@@ -161,7 +166,8 @@ class AdmissionTest {
         listeners.awaitStopped();
 
         assertThat(term.isSurrendering()).isFalse();
-        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null))).isFalse();
+        assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null)))
+                .isFalse();
         assertThat(listeners.status().inFlight()).isZero();
     }
 }

@@ -118,7 +118,8 @@ class ContainerSupervisorTest {
         start();
         // A running call delays the offer.
         Admission admission = group.admission();
-        assertThat(admission.beginCall(Caller.SCHEDULER, "a job", new CallLimit(null))).isTrue();
+        assertThat(admission.beginCall(Caller.SCHEDULER, "a job", new CallLimit(null)))
+                .isTrue();
         try {
             disconnected.set(true);
             pollAfter(1);
@@ -250,7 +251,8 @@ class ContainerSupervisorTest {
     void theOfferWaitsForACallThatAJobHasQueued() {
         Admission admission = group.admission();
         start();
-        assertThat(admission.beginCall(Caller.SCHEDULER, "a job", new CallLimit(null))).isTrue();
+        assertThat(admission.beginCall(Caller.SCHEDULER, "a job", new CallLimit(null)))
+                .isTrue();
         for (int pause : List.of(1000, 2000, 0)) {
             breakDown();
             pollAfter(pause);
@@ -258,7 +260,8 @@ class ContainerSupervisorTest {
 
         Runnable dequeue = Objects.requireNonNull(admission.queueCall());
         admission.endCall();
-        assertThat(admission.beginCall(Caller.QUEUE, "a job", new CallLimit(null))).isTrue();
+        assertThat(admission.beginCall(Caller.QUEUE, "a job", new CallLimit(null)))
+                .isTrue();
         dequeue.run();
         group.offerIfDue();
         assertThat(term.isSurrendering()).isFalse();

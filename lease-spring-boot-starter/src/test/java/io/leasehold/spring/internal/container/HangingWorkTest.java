@@ -185,7 +185,8 @@ class HangingWorkTest {
 
     @Test
     void thePropertySetsTheLimit() {
-        Replica replica = start(context -> TestPropertyValues.of("lease.stuck-after=10m").applyTo(context));
+        Replica replica =
+                start(context -> TestPropertyValues.of("lease.stuck-after=10m").applyTo(context));
 
         jobs(replica).run(() -> {
             assertNoHangFor(Duration.ofMinutes(9));
@@ -234,7 +235,10 @@ class HangingWorkTest {
         try (PartitionedApplication application = PartitionedApplication.start(
                 PartitionedApplication.newDatabase(), new PartitionedApplication.Work(), "lease.stuck-after=1h")) {
             application.awaitHeld(2);
-            await().until(() -> PartitionWiring.of(application.partitions()).calls().oldest().isZero());
+            await().until(() -> PartitionWiring.of(application.partitions())
+                    .calls()
+                    .oldest()
+                    .isZero());
             application.context().getBeansOfType(MeterBinder.class).values().forEach(each -> each.bindTo(meters));
             Partitions partitions = application.partitions();
             CompletableFuture<Void> done = inBackground(() -> partitions.forEach(partition -> waitForTheServer()));
@@ -252,7 +256,8 @@ class HangingWorkTest {
 
     @Test
     void aLimitThatEarlierReleasesIgnoredDoesNotFailTheStart(CapturedOutput log) {
-        Replica replica = start(context -> TestPropertyValues.of("lease.stuck-after=60").applyTo(context));
+        Replica replica =
+                start(context -> TestPropertyValues.of("lease.stuck-after=60").applyTo(context));
 
         assertThat(log).contains("lease.stuck-after, set to '60'", "The default applies");
         jobs(replica).run(() -> assertNoHangFor(LIMIT.minus(SECOND)));

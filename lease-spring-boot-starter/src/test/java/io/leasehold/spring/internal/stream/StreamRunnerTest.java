@@ -323,12 +323,16 @@ class StreamRunnerTest {
     @Test
     void theWarningNamesThePartitionAndTheEventThatFailsWithinAList(CapturedOutput log) throws Exception {
         StreamBean bean = bean(blocking);
-        Running stream = new Running(bean, bean.start(new StreamOwner(state, 17, ending::get, Runnable::run, givenUp::add)));
+        Running stream =
+                new Running(bean, bean.start(new StreamOwner(state, 17, ending::get, Runnable::run, givenUp::add)));
         started.add(stream);
         Reading reading = connection().reading;
 
         stream.awaitEnd(() -> assertThatThrownBy(() -> reading.handle(
-                        List.of(1, 0, 2), event -> "p" + event, event -> assertThat(1 / event).isNotNegative(), (event, e) -> fail()))
+                        List.of(1, 0, 2),
+                        event -> "p" + event,
+                        event -> assertThat(1 / event).isNotNegative(),
+                        (event, e) -> fail()))
                 .isInstanceOf(ArithmeticException.class));
 
         assertThat(log.toString().lines())
