@@ -2,6 +2,7 @@ package io.leasehold.internal.partition;
 
 import io.leasehold.internal.FailureCauses;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.HangDetector;
 import io.leasehold.internal.partition.member.MemberLeases;
 import io.leasehold.internal.partition.member.Setup;
 import io.leasehold.internal.partition.work.Replacements;
@@ -31,6 +32,7 @@ public final class Poller {
     private final Rebalancer rebalancer;
     private final Runnable closeStores;
     private final PartitionLog log;
+    private final HangDetector hangs;
     private final FailureCauses causes = new FailureCauses();
     private volatile @Nullable String failure;
     private volatile boolean stopped;
@@ -47,15 +49,20 @@ public final class Poller {
         this.rebalancer = rebalancers.apply(setup);
         this.closeStores = closeStores;
         this.log = new PartitionLog(setup, ownership);
+        this.hangs = new HangDetector(
+                setup.name(), "The store of the member leases", setup.ttlNs(), setup.clock(), setup.workers());
     }
 
     public Rebalancer rebalancer() {
         return rebalancer;
     }
 
-    /** Why the last polls have failed; null if they haven't. */
+    /** Why the last polls have failed, or that a poll is blocked; null otherwise. */
     public @Nullable String failure() {
-        return failure;
+        // The only thread of this class is the blocked one, and the first poll precedes all elections.
+        long unused = hangs.warnIfDue();
+        String hang = hangs.failure();
+        return hang != null ? hang : failure;
     }
 
     public void start() {
@@ -73,10 +80,13 @@ public final class Poller {
         }
         requested.set(false);
         try {
+            hangs.begin();
             rebalancer.poll();
             succeeded();
         } catch (Throwable e) {
             failed(e);
+        } finally {
+            hangs.end();
         }
         log.update(rebalancer);
         awaitPoll(setup.nowNs() + rebalancer.delayNs());
