@@ -150,7 +150,7 @@ groups:
           max by (namespace, job, name) (lease_standby) == 0
             and
           (
-            avg_over_time(count by (namespace, job, name) (lease_role + lease_standby > 0)[1d:5m]) > 1.5
+            avg_over_time(count by (namespace, job, name) (lease_role unless lease_candidate == 0)[1d:5m]) > 1.5
               or
             max by (namespace, job, name) (last_over_time(ALERTS{alertname="LeaseHasNoStandby",alertstate="firing"}[1h]))
               and on (namespace, job) up == 0

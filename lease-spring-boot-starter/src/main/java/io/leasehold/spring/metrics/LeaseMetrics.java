@@ -130,6 +130,8 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         void bindLease() {
             gauge("lease.role", "1 while this process holds the lease, else 0", () -> lease.isHeld() ? 1 : 0);
             gauge("lease.standby", "1 while this process could take over, else 0", () -> isReady() ? 1 : 0);
+            int candidate = ManagedLease.ACCESSOR.get(lifecycle).isCandidate() ? 1 : 0;
+            gauge("lease.candidate", "0 if this process is configured never to lead, else 1", () -> candidate);
             gauge("lease.epoch", "The highest epoch that this process has seen", () -> status().epoch());
             seconds(
                     "lease.ttl",

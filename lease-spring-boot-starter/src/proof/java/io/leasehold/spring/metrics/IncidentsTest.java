@@ -214,6 +214,19 @@ class IncidentsTest extends RecordedTest {
     }
 
     @Test
+    @Tag("full")
+    @Fires("LeaseHasNoStandby")
+    void theStandbyHasNeverBeenAbleToReadTheLease() throws Exception {
+        start(1, site.inMemory());
+        recorder.start(JOB, "standby", site.withoutAccess());
+        recorder.run(minutes(1));
+        recorder.recording.extend(minutes(30));
+
+        expectFiring("LeaseHasNoStandby");
+        verify();
+    }
+
+    @Test
     @Fires({"LeasePartitionsAreIdle", "LeasePartitionHasProblem"})
     void noInstanceCanBeginAPartition() throws Exception {
         site.partitionFails = true;

@@ -74,6 +74,17 @@ final class Site implements AutoCloseable {
         };
     }
 
+    Consumer<Target> withoutAccess() {
+        ProxyFactory store = new ProxyFactory(leases);
+        store.addAdvice((MethodInterceptor) call -> {
+            if (call.getMethod().getName().equals("read")) {
+                throw new LeaseStoreException("Permission denied");
+            }
+            return call.proceed();
+        });
+        return target -> target.context.registerBean(LeaseStore.class, () -> (LeaseStore) store.getProxy());
+    }
+
     Consumer<Target> inDatabase(Class<?>... work) {
         database.setMaxConnections(100);
         return target -> {

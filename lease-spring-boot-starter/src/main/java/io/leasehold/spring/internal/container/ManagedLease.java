@@ -77,6 +77,10 @@ public final class ManagedLease {
         return group;
     }
 
+    public boolean isCandidate() {
+        return candidate;
+    }
+
     public RunningCalls calls() {
         return group.admission().calls();
     }
