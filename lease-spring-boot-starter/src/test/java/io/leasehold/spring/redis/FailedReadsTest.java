@@ -13,25 +13,25 @@ import org.springframework.data.redis.RedisConnectionFailureException;
 @NullMarked
 class FailedReadsTest {
     private static final Duration TTL = Duration.ofSeconds(30);
-    private static final RuntimeException REFUSED = new RedisConnectionFailureException("refused");
+    private final RuntimeException refused = new RedisConnectionFailureException("refused");
 
     @Test
     void anOutageCountsForAsLongAsItLasts() {
-        assertThat(secondsThatCount(REFUSED, second -> second <= 20))
+        assertThat(secondsThatCount(refused, second -> second <= 20))
                 .hasSize(21)
                 .startsWith(15);
     }
 
     @Test
     void anOutageCountsBetweenItsAttempts() {
-        assertThat(secondsThatCount(REFUSED, second -> second % 10 == 0))
+        assertThat(secondsThatCount(refused, second -> second % 10 == 0))
                 .hasSize(80)
                 .startsWith(20);
     }
 
     @Test
     void occasionalErrorsDoNotCount() {
-        assertThat(secondsThatCount(REFUSED, second -> second % 20 == 0)).isEmpty();
+        assertThat(secondsThatCount(refused, second -> second % 20 == 0)).isEmpty();
     }
 
     @Test

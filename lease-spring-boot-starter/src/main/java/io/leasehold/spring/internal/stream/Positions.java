@@ -14,7 +14,8 @@ final class Positions {
         String shown =
                 position.substring(0, Math.min(position.length(), LONGEST)).split("\\R", 2)[0];
         StringBuilder quoted = new StringBuilder("\"");
-        for (char c : shown.toCharArray()) {
+        for (int i = 0; i < shown.length(); i++) {
+            char c = shown.charAt(i);
             if (Character.isISOControl(c)) {
                 quoted.append("\\u%04x".formatted((int) c));
             } else {
