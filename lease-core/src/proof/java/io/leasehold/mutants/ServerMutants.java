@@ -32,7 +32,9 @@ final class ServerMutants {
                                 LEASE,
                                 "if (isClaim(next) || basis.epoch() != next.epoch()) { return next.epoch() > basis.epoch(); }",
                                 "if (isClaim(next)) { return next.epoch() > basis.epoch(); } if (basis.epoch() > next.epoch()) { return true; }"),
-                        Mutant.A_LATE_RENEW_COUNTS),
+                        Mutant.A_LATE_RENEW_COUNTS,
+                        // With the early claim of the own record, such histories are too rare for the search.
+                        Mutant.edit("internal/election/Standby.java", "workHasStopped && isLeft", "false && isLeft")),
                 Mutant.simulatedOnServer(
                         "A_WRITE_WITHOUT_AN_ANSWER_IS_CONFIRMED",
                         Rule.ONE_HOLDER,
