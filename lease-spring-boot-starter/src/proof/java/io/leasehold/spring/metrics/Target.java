@@ -58,7 +58,10 @@ final class Target {
         scheduler = new ManualScheduler(now.plusMillis(1));
         registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, new PrometheusRegistry(), new MeterClock());
         ObservationRegistry observations = ObservationRegistry.create();
-        observations.observationConfig().observationHandler(DefaultMeterObservationHandler.builder(registry).build());
+        observations
+                .observationConfig()
+                .observationHandler(
+                        DefaultMeterObservationHandler.builder(registry).build());
         context.registerBean(ObservationRegistry.class, () -> observations);
         context.registerBean("taskScheduler", ManualScheduler.class, () -> scheduler);
         context.registerBean(Target.class, () -> this);
