@@ -36,7 +36,6 @@ public final class FailureStreak {
     private long pauseNs;
     private long nextAttemptNs;
     private boolean waiting;
-    private boolean disconnected;
     private @Nullable String failure;
 
     public FailureStreak(LeaseSettings settings, int attempts, LeaseClock clock) {
@@ -49,7 +48,6 @@ public final class FailureStreak {
     /** Continues in a new term. Failures from long ago say nothing about it. */
     public synchronized void resume() {
         waiting = false;
-        disconnected = false;
         if (-pauseLeftNs() / REMEMBERED_TTLS > settings.ttl().toNanos()) {
             reset();
         } else if (pauseLeftNs() <= 0) {
@@ -62,7 +60,6 @@ public final class FailureStreak {
         pauseNs = 0;
         nextAttemptNs = clock.nanoTime();
         waiting = false;
-        disconnected = false;
         failure = null;
     }
 
@@ -93,15 +90,10 @@ public final class FailureStreak {
     public synchronized String disconnected(String subject) {
         failures = Math.max(failures, attempts);
         waiting = true;
-        disconnected = true;
         nextAttemptNs = clock.nanoTime();
         failure = subject + " has had no connection to its source for "
                 + LeaseClock.seconds(settings.ttl().toNanos());
         return failure;
-    }
-
-    public synchronized boolean isDisconnected() {
-        return disconnected;
     }
 
     /**
@@ -134,7 +126,6 @@ public final class FailureStreak {
     /** The failures still count, because the work may fail again at once. */
     public synchronized void runsAgain() {
         waiting = false;
-        disconnected = false;
         failure = null;
     }
 

@@ -179,7 +179,8 @@ final class ContainerSupervisor {
             stopped();
         } else if (container.isDisconnected()) {
             disconnected();
-        } else if (streak.isDisconnected()) {
+        } else if (streak.failure() != null) {
+            // After a successful start, only a lost connection leaves a failure behind.
             runs();
         } else if (state != State.RUNNING) {
             enter(State.RUNNING);
