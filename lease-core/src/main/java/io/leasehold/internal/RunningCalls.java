@@ -111,10 +111,10 @@ public final class RunningCalls {
         if (!found.isEmpty()) {
             Call oldest = found.get(0);
             LOG.warn(
-                    "Lease {}: {} hasn't finished or committed for {}{}. It isn't interrupted, and this instance keeps its"
-                            + " work. If it waits for a server, set a timeout there, such as the JDBC driver's"
-                            + " socketTimeout. If it is healthy, raise lease.stuck-after, or @LeaderOnly(stuckAfter) for"
-                            + " one method",
+                    "Lease {}: {} hasn't finished or committed for {}{}. It won't be interrupted, and no other instance"
+                            + " will take over. If it is waiting for a server, set a client timeout, such as the JDBC"
+                            + " driver's socketTimeout. If it is expected to take this long, raise lease.stuck-after or"
+                            + " set @LeaderOnly(stuckAfter) on the method",
                     lease,
                     oldest.innermost().subject,
                     LeaseClock.seconds(oldest.nowNs() - oldest.progressNs),
@@ -189,8 +189,7 @@ public final class RunningCalls {
         private void endReport() {
             if (reported) {
                 reported = false;
-                LOG.info(
-                        "Lease {}: {} no longer hangs, {} after it began", lease, subject, LeaseClock.seconds(ageNs()));
+                LOG.info("Lease {}: {} no longer hangs. It began {} ago", lease, subject, LeaseClock.seconds(ageNs()));
             }
         }
 

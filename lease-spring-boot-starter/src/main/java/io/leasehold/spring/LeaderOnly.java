@@ -85,8 +85,8 @@ public @interface LeaderOnly {
      * lease.calls.hanging}. It is never interrupted. Listeners and streams use the property {@code lease.stuck-after}
      * instead.
      *
-     * @return from {@code 1s} to {@code 366d}; empty for {@code lease.stuck-after}, or for a job twice the time of its
-     *     longest recent run if that is more
+     * @return from {@code 1s} to {@code 366d}; if empty, {@code lease.stuck-after} applies, and a scheduled job may
+     *     also take twice as long as its longest recent run
      */
     String stuckAfter() default "";
 }

@@ -218,7 +218,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         } while (isFlushing() && finishedPrefetched() != finished);
         if (isFlushing()) {
             LOG.warn(
-                    "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Either its source is unreachable, or you have to ack or nack every message in its handler",
+                    "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Check that its source is reachable, and that its handler acks or nacks every message",
                     name());
         }
     }

@@ -158,7 +158,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
 
     private void warnOfUnscheduledJobs() {
         LOG.warn(
-                "Nothing schedules the jobs {} on this instance, so they run nowhere while it leads. Add @EnableScheduling,"
+                "Nothing schedules the jobs {} on this instance, so no instance runs them while this one leads. Add @EnableScheduling,"
                         + " or set lease.candidate=false if only other instances should lead",
                 byName.values().stream()
                         .map(MethodSchedules::method)
