@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
@@ -28,6 +29,7 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.internal.Workers;
 import io.leasehold.state.ConditionalStateStore;
+import io.leasehold.state.LeaderState;
 import io.leasehold.store.ConditionalLeaseStore;
 import java.time.Clock;
 import java.time.Instant;
@@ -53,6 +55,7 @@ class ArchitectureTest {
     private static final String CRASH = "io.leasehold.internal.crash..";
     private static final String TERM = "io.leasehold.internal.term..";
     private static final String TELEMETRY = "io.leasehold.internal.telemetry..";
+    private static final String VALUES = "io.leasehold.internal.value..";
     private static final String INTERNAL = "io.leasehold.internal..";
     private static final String STORE = "io.leasehold.store..";
     private static final String STATE = "io.leasehold.state..";
@@ -192,7 +195,7 @@ class ArchitectureTest {
             .layer("term")
             .definedBy(TERM)
             .layer("tools")
-            .definedBy("io.leasehold.internal", "io.leasehold.internal.json")
+            .definedBy("io.leasehold.internal", "io.leasehold.internal.json", VALUES)
             .whereLayer("partitions")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("election")
@@ -217,18 +220,28 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule JACKSON_IN_ONE_PLACE = noClasses()
             .that()
-            .resideOutsideOfPackage("io.leasehold.internal.json")
+            .resideOutsideOfPackages("io.leasehold.internal.json", VALUES)
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("tools.jackson..", "com.fasterxml..")
             .because("what is written down is read as strictly by every store");
 
     @ArchTest
-    static final ArchRule NO_DATA_BINDING = noClasses()
+    static final ArchRule DATA_BINDING_ONLY_FOR_RECORDS = noClasses()
+            .that()
+            .haveNameNotMatching("io\\.leasehold\\.internal\\.value\\.RecordMapper(\\$.*)?")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("tools.jackson.databind..")
             .because("its set-up delays the first election, and its reflection needs metadata in a native image");
+
+    @ArchTest
+    static final ArchRule ONLY_CHECKPOINTS_ARE_CONVERTED = classes()
+            .that()
+            .resideInAPackage(VALUES)
+            .should()
+            .onlyHaveDependentClassesThat(resideInAPackage(VALUES).or(equivalentTo(LeaderState.class)))
+            .because("the stores have to work where Jackson's mapper can't be loaded");
 
     @ArchTest
     static final ArchRule LETTUCE_IN_ONE_PLACE = noClasses()

@@ -1,5 +1,6 @@
 package io.leasehold.state;
 
+import io.leasehold.internal.value.Values;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -43,6 +44,24 @@ public interface LeaderState {
         return Optional.ofNullable(entries().get(key));
     }
 
+    /**
+     * Reads a value that {@link #commitValue} has stored, or the {@code toString()} of a number or an {@code Instant}.
+     *
+     * <p>A field that was added to a record is null, zero or false. A field that was removed is ignored. At least one of
+     * the record's fields must be stored.
+     *
+     * @param <T> the type of the value
+     * @param key any text
+     * @param type a type that {@link #commitValue} accepts; {@code long.class} and {@code Long.class} are the same
+     * @return the last acknowledged value; empty only if there is no entry
+     * @throws IllegalStateException if the entry can't be read as that type, or if a record needs Jackson's mapper and
+     *     that can't be loaded. The message has the key and the type, but not the value.
+     * @throws IllegalArgumentException if the type isn't supported
+     */
+    default <T> Optional<T> get(String key, Class<T> type) {
+        return Values.read(key, get(key), type);
+    }
+
     /** {@return the last acknowledged entries, as an unmodifiable map} */
     Map<String, String> entries();
 
@@ -71,6 +90,21 @@ public interface LeaderState {
      */
     default void commit(String key, String value) {
         commit(Map.of(key, value), Set.of());
+    }
+
+    /**
+     * Sets one entry to the text of a value, as {@link #commit(String, String)} does. A record is stored as JSON without
+     * type information, and any other value as its {@code toString()}.
+     *
+     * @param key the key
+     * @param value a {@code String}, a primitive number, a {@code BigInteger}, a {@code BigDecimal}, an {@code Instant} or
+     *     a record
+     * @throws IllegalArgumentException if the value has another type, or wouldn't read back. Nothing was written.
+     * @throws IllegalStateException if a record needs Jackson's mapper and that can't be loaded
+     */
+    // As an overload of commit, this would make calls such as commit(any(), anySet()) ambiguous.
+    default void commitValue(String key, Object value) {
+        commit(key, Values.write(key, value));
     }
 
     /**

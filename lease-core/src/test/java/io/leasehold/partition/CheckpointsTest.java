@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.NotHolderException;
 import io.leasehold.QuietLog;
 import io.leasehold.memory.MemoryStores;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -53,6 +54,25 @@ class CheckpointsTest {
                 .isInstanceOf(NotHolderException.class)
                 .hasMessageContaining("not replaced, because it belongs to the instance ");
         assertThat(first.checkpoints(0)).isEqualTo(Map.of("position", "17"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void typedValuesMoveWithTheirPartition(boolean records) {
+        record Cursor(int partition, Instant time) {}
+        Partitions first = start(new Partitions.Handler() {}, records);
+        awaitHeld(first, COUNT);
+        for (Partition partition : first.held()) {
+            partition.state().commitValue("cursor", new Cursor(partition.number(), Instant.EPOCH));
+        }
+
+        Partitions second = start(new Partitions.Handler() {}, records);
+        awaitHeld(second, COUNT / 2);
+
+        assertThat(second.held())
+                .isNotEmpty()
+                .allSatisfy(partition -> assertThat(partition.state().get("cursor", Cursor.class))
+                        .contains(new Cursor(partition.number(), Instant.EPOCH)));
     }
 
     @ParameterizedTest

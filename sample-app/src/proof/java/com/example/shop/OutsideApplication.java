@@ -34,8 +34,8 @@ public class OutsideApplication {
     @Scheduled(fixedDelay = 100)
     void countTheStart() {
         if (!STARTS.isDone()) {
-            long starts = state.get("starts").map(Long::parseLong).orElse(0L) + 1;
-            state.commit("starts", Long.toString(starts));
+            long starts = state.get("starts", Long.class).orElse(0L) + 1;
+            state.commitValue("starts", starts);
             STARTS.complete(starts);
         }
     }

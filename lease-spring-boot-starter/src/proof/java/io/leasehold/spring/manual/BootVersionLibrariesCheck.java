@@ -1,6 +1,7 @@
 package io.leasehold.spring.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mockito.Mockito.mock;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
@@ -12,7 +13,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
 import io.leasehold.spring.test.LeaseTest;
 import io.leasehold.spring.test.TestLease;
+import io.leasehold.state.LeaderState;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -72,6 +75,29 @@ class BootVersionLibrariesCheck {
                 && (!(access.getTarget() instanceof HasReturnType wanted && member.get() instanceof HasReturnType found)
                         || found.getRawReturnType()
                                 .isAssignableTo(wanted.getRawReturnType().getName()));
+    }
+
+    @Test
+    void typedCheckpointsWorkOrNameTheRemedy() {
+        record Old(long id) {}
+        record Cursor(long id, int page) {}
+        standby.withPropertyValues("lease.listeners=").run(context -> {
+            context.getBean(TestLease.class).grant();
+            LeaderState state = context.getBean(LeaderState.class);
+            state.commitValue("last", 17L);
+            state.commitValue("time", Instant.EPOCH);
+            assertThat(state.get("last", long.class)).contains(17L);
+            assertThat(state.get("time", Instant.class)).contains(Instant.EPOCH);
+
+            if (BOOT_3) {
+                assertThatThrownBy(() -> state.commitValue("cursor", new Old(17)))
+                        .hasMessageContaining("Spring Boot 3.5.13");
+                assertThatThrownBy(() -> state.get("cursor", Cursor.class)).hasMessageContaining("Spring Boot 3.5.13");
+            } else {
+                state.commitValue("cursor", new Old(17));
+                assertThat(state.get("cursor", Cursor.class)).contains(new Cursor(17, 0));
+            }
+        });
     }
 
     @Test

@@ -11,7 +11,7 @@ import org.bson.Document;
 record DriverOrderReader(OrderFeed feed, MongoClient client, MongoCollection<Document> orders, LeaderState state) {
 
     void readOrders() {
-        long last = state.get("last").map(Long::parseLong).orElse(0L);
+        long last = state.get("last", Long.class).orElse(0L);
         List<Order> batch = feed.ordersAfter(last);
         if (batch.isEmpty()) {
             return;
@@ -19,16 +19,16 @@ record DriverOrderReader(OrderFeed feed, MongoClient client, MongoCollection<Doc
         try (ClientSession session = client.startSession()) {
             session.withTransaction(() -> orders.insertMany(session, documents(batch)));
         }
-        state.commit("last", Long.toString(batch.get(batch.size() - 1).number()));
+        state.commitValue("last", batch.get(batch.size() - 1).number());
     }
 
     void readOrdersAndLoseThem() {
         try (ClientSession session = client.startSession()) {
             session.withTransaction(() -> {
-                long last = state.get("last").map(Long::parseLong).orElse(0L);
+                long last = state.get("last", Long.class).orElse(0L);
                 for (Order order : feed.ordersAfter(last)) {
                     orders.insertMany(session, documents(List.of(order)));
-                    state.commit("last", Long.toString(order.number()));
+                    state.commitValue("last", order.number());
                 }
                 return true;
             });

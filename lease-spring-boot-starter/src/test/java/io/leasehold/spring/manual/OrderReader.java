@@ -23,12 +23,12 @@ class OrderReader {
     @Scheduled(fixedDelay = 1000)
     @Transactional
     void readOrders() {
-        long last = state.get("last").map(Long::parseLong).orElse(0L);
+        long last = state.get("last", Long.class).orElse(0L);
         for (Order order : feed.ordersAfter(last)) {
             jdbc.sql("insert into orders (number, text) values (?, ?)")
                     .params(order.number(), order.text())
                     .update();
-            state.commit("last", Long.toString(order.number()));
+            state.commitValue("last", order.number());
         }
     }
 }

@@ -45,13 +45,13 @@ class OrderWorker implements LeaseListener {
     private void read(Lease term) {
         try {
             while (!term.isSurrendering()) {
-                long last = term.state().get("last").map(Long::parseLong).orElse(0L);
+                long last = term.state().get("last", Long.class).orElse(0L);
                 for (Order order : feed.ordersAfter(last)) {
                     if (term.isSurrendering()) {
                         return;
                     }
                     orders.process(order.text());
-                    term.state().commit("last", Long.toString(order.number()));
+                    term.state().commitValue("last", order.number());
                 }
             }
         } catch (RuntimeException e) {

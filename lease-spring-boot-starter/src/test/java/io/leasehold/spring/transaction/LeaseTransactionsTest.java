@@ -123,6 +123,21 @@ class LeaseTransactionsTest {
     }
 
     @Test
+    void aTypedCheckpointIsPartOfItsTransaction() {
+        record Cursor(long id) {}
+        lead(runner, leader -> {
+            LeaderState state = leader.state();
+            leader.transaction().executeWithoutResult(transaction -> state.commitValue("last", new Cursor(1)));
+            leader.transaction().executeWithoutResult(transaction -> {
+                state.commitValue("last", new Cursor(2));
+                assertThat(state.get("last", Cursor.class)).contains(new Cursor(2));
+                transaction.setRollbackOnly();
+            });
+            assertThat(state.get("last", Cursor.class)).contains(new Cursor(1));
+        });
+    }
+
+    @Test
     void aTransactionOfALeaderThatHasBeenSucceededIsRolledBack() {
         for (boolean checkpoint : new boolean[] {true, false}) {
             lead(runner, leader -> {

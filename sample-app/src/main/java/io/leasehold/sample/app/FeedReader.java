@@ -40,10 +40,10 @@ class FeedReader {
 
     private void readNext(Partition feed) {
         LeaderState state = feed.state();
-        long next = state.get("last").map(Long::parseLong).orElse(0L) + 1;
+        long next = state.get("last", Long.class).orElse(0L) + 1;
         jdbc.sql("insert into readings (feed, number, instance) values (?, ?, ?)")
                 .params(feed.number(), next, instance)
                 .update();
-        state.commit("last", Long.toString(next));
+        state.commitValue("last", next);
     }
 }

@@ -37,7 +37,7 @@ class OrderReader {
             jdbc.sql("insert into orders (number, text, epoch) values (?, ?, ?)")
                     .params(number, order, state.epoch())
                     .update();
-            state.commit("orders", Long.toString(number));
+            state.commitValue("orders", number);
         }
     }
 
@@ -56,6 +56,6 @@ class OrderReader {
     }
 
     private long next() {
-        return state.get("orders").map(Long::parseLong).orElse(0L) + 1;
+        return state.get("orders", Long.class).orElse(0L) + 1;
     }
 }
