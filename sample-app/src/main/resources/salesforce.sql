@@ -4,5 +4,7 @@ create table if not exists salesforce_events (
     event_id varchar not null,
     replay_id varchar not null,
     schema_id varchar not null,
-    payload bytea not null
+    payload bytea not null,
+    -- Null if the payload couldn't be decoded. Not jsonb, which refuses the character U+0000.
+    payload_json varchar
 );

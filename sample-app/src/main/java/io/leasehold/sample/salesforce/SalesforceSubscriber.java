@@ -1,24 +1,32 @@
 package io.leasehold.sample.salesforce;
 
+import static io.leasehold.sample.salesforce.PubSubApi.base64;
+
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.BlockingClientCall;
+import io.leasehold.sample.salesforce.Login.Session;
 import io.leasehold.sample.salesforce.PubSubApi.Event;
 import io.leasehold.sample.salesforce.PubSubApi.FetchRequest;
 import io.leasehold.sample.salesforce.PubSubApi.FetchResponse;
 import io.leasehold.sample.salesforce.PubSubApi.ReplayPreset;
 import io.leasehold.spring.LeaderStream;
+import java.io.IOException;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Profile;
-import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Component;
 
 /**
@@ -41,29 +49,58 @@ class SalesforceSubscriber implements LeaderStream {
     private static final String OLDEST_EVENT = "(earliest)";
 
     private final SalesforceProperties salesforce;
-    private final JdbcClient jdbc;
+    private final Login login;
+    private final EventDecoder decoder;
+    private final EventTable table;
 
     /** How many events of a failed batch this instance has yet to commit. It outlives readings and terms. */
     private final AtomicInteger suspects = new AtomicInteger();
 
-    SalesforceSubscriber(SalesforceProperties salesforce, JdbcClient jdbc) {
+    /** The session that has worked last. Readings use it until Salesforce refuses it. */
+    private volatile @Nullable Session accepted;
+
+    SalesforceSubscriber(SalesforceProperties salesforce, DataSource dataSource) {
         this.salesforce = salesforce;
-        this.jdbc = jdbc;
+        this.login = new Login(salesforce);
+        this.decoder = new EventDecoder(salesforce.timeout());
+        this.table = new EventTable(dataSource, salesforce.timeout());
     }
 
     @Override
-    public void read(Reading reading) throws InterruptedException, StatusException {
+    public void read(Reading reading) throws IOException, InterruptedException, StatusException {
         FetchRequest first =
                 reading.position().map(this::resume).orElseGet(() -> request(salesforce.startAt(), ByteString.EMPTY));
+        Session known = accepted;
+        Session session = known != null ? known : login.newSession();
         try {
-            receive(reading, PubSubApi.subscribe(connect(reading), salesforce), first);
+            receive(reading, session, first);
         } catch (StatusException e) {
-            if (first.preset() != ReplayPreset.CUSTOM || !PubSubApi.isReplayIdRejected(e)) {
+            if (e.getStatus().getCode() == Status.Code.UNAUTHENTICATED) {
+                discard(reading, session, e);
+            } else if (first.preset() == ReplayPreset.CUSTOM && PubSubApi.isReplayIdRejected(e)) {
+                // Without a position, start-at=latest would also skip the events that Salesforce still has.
+                reading.forgetPosition(OLDEST_EVENT);
+            } else {
                 throw e;
             }
-            // Without a position, start-at=latest would also skip the events that Salesforce still has.
-            reading.forgetPosition(OLDEST_EVENT);
         }
+    }
+
+    /** The next reading gets a new token, after the starter's back-off. */
+    private void discard(Reading reading, Session session, StatusException refusal) throws IOException {
+        boolean expired = session.equals(accepted);
+        accepted = null;
+        if (salesforce.hasFixedToken()) {
+            throw new IOException(
+                    "Salesforce refuses salesforce.access-token, which may have expired. Replace it, or set"
+                            + " salesforce.client-id and salesforce.client-secret instead",
+                    refusal);
+        } else if (!expired) {
+            throw new IOException(
+                    "Salesforce refuses a new token. Check salesforce.tenant-id and the app's OAuth scopes", refusal);
+        }
+        // An expiry is routine. As a failure, it would turn the health status DOWN.
+        reading.keepAlive();
     }
 
     /** Each reading has its own channel, because a shared one would keep a dead connection after a silence. */
@@ -78,32 +115,51 @@ class SalesforceSubscriber implements LeaderStream {
         return channel;
     }
 
-    private void receive(Reading reading, BlockingClientCall<FetchRequest, FetchResponse> call, FetchRequest first)
+    private void receive(Reading reading, Session session, FetchRequest first)
             throws InterruptedException, StatusException {
+        boolean withJson = table.prepareForJson();
+        Channel channel = PubSubApi.authorize(connect(reading), session, salesforce.tenantId());
+        BlockingClientCall<FetchRequest, FetchResponse> call = PubSubApi.subscribe(channel);
         call.write(first);
         int requested = first.count();
         for (FetchResponse response = call.read(); response != null; response = call.read()) {
             List<Event> events = response.events();
             if (!events.isEmpty()) {
-                commit(reading, events);
+                commit(reading, channel, events, withJson);
+                accepted = session;
                 // Replaces only what has committed, so requested and unhandled events never exceed the window.
                 int pending = requested - events.size();
                 requested = window();
                 call.write(first.more(requested - pending));
-            } else if (response.latestReplayId().isEmpty()) {
-                reading.keepAlive();
             } else {
-                // Otherwise the position would expire on a quiet topic.
-                reading.keepAlive(base64(response.latestReplayId()));
+                keepAlive(reading, response.latestReplayId());
+                accepted = session;
             }
         }
     }
 
-    private void commit(Reading reading, List<Event> events) {
+    private static void keepAlive(Reading reading, ByteString latestReplayId) {
+        if (latestReplayId.isEmpty()) {
+            reading.keepAlive();
+        } else {
+            // Otherwise the position would expire on a quiet topic.
+            reading.keepAlive(base64(latestReplayId));
+        }
+    }
+
+    private void commit(Reading reading, Channel channel, List<Event> events, boolean withJson)
+            throws StatusException {
         // Raised first, because the next reading can begin before this one has seen its failure.
         int before = suspects.getAndAccumulate(events.size(), Math::max);
+        // Before the transaction, because it may call GetSchema.
+        List<@Nullable String> json =
+                withJson ? decoder.decode(channel, events) : Collections.nCopies(events.size(), null);
         try {
-            reading.handle(base64(events.get(events.size() - 1).replayId()), () -> events.forEach(this::store));
+            reading.handle(base64(events.get(events.size() - 1).replayId()), () -> {
+                for (int i = 0; i < events.size(); i++) {
+                    table.insert(events.get(i), json.get(i));
+                }
+            });
             suspects.set(Math.max(0, before - events.size()));
         } catch (CancellationException handOver) {
             suspects.set(before);
@@ -113,16 +169,6 @@ class SalesforceSubscriber implements LeaderStream {
 
     private int window() {
         return suspects.get() > 0 ? 1 : WINDOW;
-    }
-
-    private void store(Event event) {
-        jdbc.sql("insert into salesforce_events (event_id, replay_id, schema_id, payload) values (?, ?, ?, ?)")
-                .params(
-                        event.id(),
-                        base64(event.replayId()),
-                        event.schemaId(),
-                        event.payload().toByteArray())
-                .update();
     }
 
     private FetchRequest resume(String position) {
@@ -135,9 +181,5 @@ class SalesforceSubscriber implements LeaderStream {
 
     private FetchRequest request(ReplayPreset preset, ByteString replayId) {
         return new FetchRequest(salesforce.topic(), preset, replayId, window());
-    }
-
-    private static String base64(ByteString replayId) {
-        return Base64.getEncoder().encodeToString(replayId.toByteArray());
     }
 }

@@ -15,8 +15,8 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -27,23 +27,26 @@ import org.jspecify.annotations.Nullable;
 /** One topic of the Pub/Sub API on 127.0.0.1. Events are numbered from 1. It ends a call that breaks a rule. Thread-safe. */
 final class FakeSalesforce implements AutoCloseable {
     static final String TOKEN = "00Dfake!secret-token";
+    static final String CONTENT = "confidential";
     static final String CORRUPTED = "sfdc.platform.eventbus.grpc.subscription.fetch.replayid.corrupted";
     private static final String TOPIC = "/event/Order__e";
-    private static final Map<String, String> HEADERS =
-            Map.of("accesstoken", TOKEN, "instanceurl", "https://org.invalid", "tenantid", "00Dfake");
     private static final int WINDOW = 100;
     private static final int BATCH = 30;
 
     private record Refusal(Status status, @Nullable String code) {}
 
+    final FakeLogin login = new FakeLogin();
+    final FakeSchemas schemas = new FakeSchemas(login);
+
     private final Server server;
+    private final Map<Integer, DynamicMessage> special = new HashMap<>();
     private final List<Subscription> open = new ArrayList<>();
     private final List<String> starts = new ArrayList<>();
     private final List<List<Integer>> batches = new ArrayList<>();
     private final List<String> violations = new ArrayList<>();
     private final Queue<Refusal> refusals = new ArrayDeque<>();
     private IntSupplier committed = () -> Integer.MAX_VALUE;
-    private int payloadSize = 3;
+    private int padding;
     private int published;
     private int expired;
     private int cancelled;
@@ -58,6 +61,7 @@ final class FakeSalesforce implements AutoCloseable {
                                 call.sendHeaders(new Metadata());
                                 return new Subscription(call, headers);
                             })
+                            .addMethod(Wire.GET_SCHEMA, schemas)
                             .build())
                     .build()
                     .start();
@@ -95,11 +99,21 @@ final class FakeSalesforce implements AutoCloseable {
     }
 
     synchronized byte[] payload(int number) {
-        return Arrays.copyOf(new byte[] {0, (byte) 0xfe, (byte) number}, payloadSize);
+        return FakeSchemas.encode(FakeSchemas.ORDER, json(number, "{\"string\":\"%s\"}"));
     }
 
+    /** What the subscriber should store for an event. */
+    synchronized String json(int number) {
+        return json(number, "\"%s\"");
+    }
+
+    private String json(int number, String note) {
+        return "{\"Number__c\":" + number + ",\"Note__c\":" + note.formatted(CONTENT + " ".repeat(padding)) + "}";
+    }
+
+    /** Makes the payloads at least this long. */
     synchronized void setPayloadSize(int bytes) {
-        payloadSize = bytes;
+        padding = bytes;
     }
 
     static List<String> ids(int first, int last) {
@@ -109,6 +123,17 @@ final class FakeSalesforce implements AutoCloseable {
     synchronized void publish(int count) {
         published += count;
         open.forEach(Subscription::deliver);
+    }
+
+    synchronized void publish(String schemaId, byte[] payload) {
+        special.put(published + 1, event(published + 1, schemaId, payload));
+        publish(1);
+    }
+
+    /** Ends the open calls as Salesforce does after a session has expired. */
+    synchronized void expireSessions() {
+        login.expireTokens();
+        List.copyOf(open).forEach(subscription -> subscription.end(Status.UNAUTHENTICATED, FakeLogin.AUTH_ERROR));
     }
 
     /** Sends an empty response whose replay id is new. Its number belongs to no event. */
@@ -141,7 +166,7 @@ final class FakeSalesforce implements AutoCloseable {
         committed = lastCommitted;
     }
 
-    /** How each call began: its preset, and for CUSTOM the number of its replay id. */
+    /** How each call began: its preset, and for CUSTOM the number of its replay id. UNAUTHENTICATED if its token had expired. */
     synchronized List<String> starts() {
         return List.copyOf(starts);
     }
@@ -166,6 +191,7 @@ final class FakeSalesforce implements AutoCloseable {
     @Override
     public void close() {
         server.shutdownNow();
+        login.close();
     }
 
     private final class Subscription extends ServerCall.Listener<DynamicMessage> {
@@ -189,6 +215,9 @@ final class FakeSalesforce implements AutoCloseable {
                 if (violation != null) {
                     violations.add(violation);
                     end(Status.INVALID_ARGUMENT.withDescription(violation), null);
+                } else if (!begun && !login.isValid(headers)) {
+                    starts.add("UNAUTHENTICATED");
+                    end(Status.UNAUTHENTICATED, FakeLogin.AUTH_ERROR);
                 } else if (!begun) {
                     begin(request);
                 }
@@ -202,7 +231,7 @@ final class FakeSalesforce implements AutoCloseable {
         private @Nullable String violation(DynamicMessage request) {
             int count = (Integer) Wire.field(request, "count");
             Object topic = Wire.field(request, "topic");
-            if (!HEADERS.entrySet().stream().allMatch(h -> h.getValue().equals(headers.get(key(h.getKey()))))) {
+            if (!login.isKnown(headers)) {
                 return "wrong credentials";
             } else if (!request.getUnknownFields().asMap().isEmpty()) {
                 return "unknown field";
@@ -263,7 +292,7 @@ final class FakeSalesforce implements AutoCloseable {
         void end(Status status, @Nullable String code) {
             Metadata trailers = new Metadata();
             if (code != null) {
-                trailers.put(key("error-code"), code);
+                trailers.put(Wire.ERROR_CODE, code);
             }
             if (!ended) {
                 call.close(status, trailers);
@@ -282,13 +311,13 @@ final class FakeSalesforce implements AutoCloseable {
     }
 
     private DynamicMessage delivery(int number) {
-        DynamicMessage event = Wire.message(
-                "Event",
-                Map.of("id", "event " + number, "schema", "schema 1", "payload", ByteString.copyFrom(payload(number))));
+        DynamicMessage event =
+                special.containsKey(number) ? special.get(number) : event(number, "schema 1", payload(number));
         return Wire.message("Delivery", Map.of("event", event, "replay", replayId(number)));
     }
 
-    private static Metadata.Key<String> key(String name) {
-        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+    private static DynamicMessage event(int number, String schemaId, byte[] payload) {
+        return Wire.message(
+                "Event", Map.of("id", "event " + number, "schema", schemaId, "payload", ByteString.copyFrom(payload)));
     }
 }

@@ -8,52 +8,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.leasehold.LeaderLease;
-import io.leasehold.sample.SampleApplication;
-import io.leasehold.state.LeaderState;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collections;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.Callable;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.StandardEnvironment;
-import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** The sample in the role {@code salesforce}, with the real gRPC client. All instances of a test share a fake and a database. */
-@ExtendWith(OutputCaptureExtension.class)
-class SalesforceSubscriberTest {
-    private final FakeSalesforce salesforce = new FakeSalesforce();
-    private final String url =
-            "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;MODE=PostgreSQL;LOCK_TIMEOUT=600000";
-    private final JdbcClient jdbc = JdbcClient.create(new DriverManagerDataSource(url, "sa", ""));
-    private final Map<String, Object> properties = new HashMap<>(salesforce.properties());
-    private final Deque<ConfigurableApplicationContext> instances = new ArrayDeque<>();
-
-    @AfterEach
-    void noTestBreaksTheProtocolOrLogsTheToken(CapturedOutput output) {
-        instances.forEach(ConfigurableApplicationContext::close);
-        salesforce.close();
-        assertThat(salesforce.violations()).isEmpty();
-        assertThat(output).doesNotContain(FakeSalesforce.TOKEN);
-    }
-
+/** Positions, flow control and failed events, with a fixed token. */
+class SalesforceSubscriberTest extends SubscriberFixture {
     @Test
     void aFirstStartStoresTheRetainedEventsUnchanged() {
         salesforce.publish(2);
@@ -283,66 +249,5 @@ class SalesforceSubscriberTest {
 
     private void repairEvent3() {
         jdbc.sql("alter table salesforce_events drop constraint poison").update();
-    }
-
-    private ConfigurableApplicationContext start() {
-        Map<String, Object> all = new HashMap<>(Map.of(
-                "spring.main.banner-mode",
-                "off",
-                "spring.main.lazy-initialization",
-                "true",
-                "spring.datasource.url",
-                url,
-                "spring.datasource.username",
-                "sa",
-                "spring.datasource.hikari.connection-timeout",
-                "600000",
-                "lease.ttl",
-                "1h",
-                // The store's timeout is half of it.
-                "lease.renew-interval",
-                "20s",
-                "lease.retry-delay",
-                "50ms",
-                "lease.spread",
-                "false",
-                "lease.start-attempts",
-                "1000"));
-        all.putAll(properties);
-        ConfigurableApplicationContext instance = new SpringApplicationBuilder(SampleApplication.class)
-                .environment(withoutSystemEnvironment())
-                .web(WebApplicationType.NONE)
-                .profiles("salesforce")
-                .run(all.entrySet().stream().map(property -> "--" + property).toArray(String[]::new));
-        instances.push(instance);
-        return instance;
-    }
-
-    /** A developer's own SALESFORCE_ENDPOINT must never be called. */
-    private static StandardEnvironment withoutSystemEnvironment() {
-        StandardEnvironment environment = new StandardEnvironment();
-        environment.getPropertySources().remove(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME);
-        environment.getPropertySources().remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
-        return environment;
-    }
-
-    private List<String> stored() {
-        return jdbc.sql("select event_id from salesforce_events order by number")
-                .query((row, number) -> row.getString(1))
-                .list();
-    }
-
-    private void awaitPosition(ConfigurableApplicationContext instance, int number) {
-        LeaderState state = instance.getBean(LeaderState.class);
-        await(instance.getBean(LeaderLease.class)::isHeld);
-        await(() -> state.get("stream.salesforce").equals(Optional.of(position(number))));
-    }
-
-    private void await(Callable<Boolean> condition) {
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(1))
-                .pollInterval(Duration.ofMillis(10))
-                .failFast(() -> assertThat(salesforce.violations()).isEmpty())
-                .until(condition);
     }
 }

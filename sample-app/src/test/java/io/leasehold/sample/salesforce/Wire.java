@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.DescriptorValidationException;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.TextFormat;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +34,12 @@ final class Wire {
               field { number: 1 name: "id"       type: TYPE_STRING }
               field { number: 2 name: "schema"   type: TYPE_STRING }
               field { number: 3 name: "payload"  type: TYPE_BYTES } }
+            message_type { name: "SchemaRequest"
+              field { number: 1 name: "id"       type: TYPE_STRING } }
+            message_type { name: "SchemaInfo"
+              field { number: 1 name: "json"     type: TYPE_STRING }
+              field { number: 2 name: "id"       type: TYPE_STRING }
+              field { number: 3 name: "rpc"      type: TYPE_STRING } }
             enum_type { name: "Preset"
               value { number: 0 name: "LATEST" }
               value { number: 1 name: "EARLIEST" }
@@ -45,6 +52,14 @@ final class Wire {
             .setFullMethodName(MethodDescriptor.generateFullMethodName("eventbus.v1.PubSub", "Subscribe"))
             .build();
 
+    static final MethodDescriptor<DynamicMessage, DynamicMessage> GET_SCHEMA = MethodDescriptor.newBuilder(
+                    new Marshaller("SchemaRequest"), new Marshaller("SchemaInfo"))
+            .setType(MethodDescriptor.MethodType.UNARY)
+            .setFullMethodName(MethodDescriptor.generateFullMethodName("eventbus.v1.PubSub", "GetSchema"))
+            .build();
+
+    static final Metadata.Key<String> ERROR_CODE = key("error-code");
+
     private Wire() {}
 
     static DynamicMessage message(String type, Map<String, Object> fields) {
@@ -56,6 +71,10 @@ final class Wire {
 
     static Object field(DynamicMessage message, String name) {
         return message.getField(message.getDescriptorForType().findFieldByName(name));
+    }
+
+    static Metadata.Key<String> key(String name) {
+        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
     private static FileDescriptor describe(String text) {
