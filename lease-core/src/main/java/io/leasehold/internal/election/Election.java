@@ -169,6 +169,7 @@ public final class Election {
                 won.epoch(),
                 won.begun(),
                 candidate.clock(),
+                () -> UncontestedStore.isUncontested(candidate.store()),
                 this::termIsEnding);
         if (candidate.memory().hasOfferedRecently(candidate.clock())
                 && TermHistory.followsAnOffer(won.record().terms())) {

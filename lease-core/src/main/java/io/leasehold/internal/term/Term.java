@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A term <em>surrenders</em> when it leaves its first stage. It either <em>drains</em>, which means that it stays valid while
  * its work stops, or it ends at once. So {@link #isHeld()} is true in the stages HELD and DRAINING.
+ *
+ * <p>If no other process can claim the lease, the term is <em>uncontested</em>. In the stage HELD, it then reaches neither limit.
  *
  * <p>The stage and the last confirmation are one atomic value, so a late renewal can't revive a term that has ended.
  */
@@ -44,6 +47,7 @@ public final class Term implements StateOwner {
     private final LeaseClock clock;
     private final long validNs;
     private final long untilDrainPointNs;
+    private final BooleanSupplier uncontested;
     private final Runnable onSurrender;
     private final AtomicReference<TermStatus> status;
     private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
@@ -53,19 +57,33 @@ public final class Term implements StateOwner {
     private volatile @Nullable SurrenderReason offeredFor;
     private volatile @Nullable Moment offersPaused;
 
+    /** Creates a term that other processes may contest. */
+    public Term(
+            LeaseSettings settings, String holder, long epoch, Moment claimed, LeaseClock clock, Runnable onSurrender) {
+        this(settings, holder, epoch, claimed, clock, () -> false, onSurrender);
+    }
+
     /**
      * @param claimed the time before the claim was written
+     * @param uncontested whether no other process can claim the lease; must not block
      * @param onSurrender called once, by the thread that moves the term out of HELD. It must not block or throw. It only speeds
      *     things up: {@link #reason()} gives the same information at any time
      */
     public Term(
-            LeaseSettings settings, String holder, long epoch, Moment claimed, LeaseClock clock, Runnable onSurrender) {
+            LeaseSettings settings,
+            String holder,
+            long epoch,
+            Moment claimed,
+            LeaseClock clock,
+            BooleanSupplier uncontested,
+            Runnable onSurrender) {
         this.settings = settings;
         this.holder = holder;
         this.epoch = epoch;
         this.clock = clock;
         this.validNs = settings.ttl().minus(settings.margin()).toNanos();
         this.untilDrainPointNs = validNs - settings.drainTimeout().toNanos();
+        this.uncontested = uncontested;
         this.onSurrender = onSurrender;
         this.drainLimit = settings.stepDownTimeout();
         this.status = new AtomicReference<>(new TermStatus(Stage.HELD, claimed, null, null));
@@ -141,9 +159,18 @@ public final class Term implements StateOwner {
         }
     }
 
+    /** Moves the deadline of an uncontested term past a pause. To be called before the deadline applies again. */
+    public void skipPause() {
+        TermStatus current = status();
+        if (isUncontested(current) && clock.elapsedNsSince(current.confirmed) > renewIntervalNs()) {
+            confirm(clock.now());
+        }
+    }
+
     /** Asks the work to stop, while the lease stays valid. Returns false if the term was already draining or over. */
     @Override
     public boolean drain(SurrenderReason reason) {
+        skipPause();
         return isHeld() && transitionFrom(Stage.HELD, Stage.DRAINING, reason);
     }
 
@@ -331,7 +358,18 @@ public final class Term implements StateOwner {
         return true;
     }
 
+    private boolean isUncontested(TermStatus at) {
+        return at.stage == Stage.HELD && uncontested.getAsBoolean();
+    }
+
+    private long renewIntervalNs() {
+        return settings.renewInterval().toNanos();
+    }
+
     private long elapsedNs(TermStatus at) {
+        if (isUncontested(at)) {
+            return Math.min(clock.elapsedNsSince(at.confirmed), renewIntervalNs());
+        }
         return clock.elapsedNsSince(at.confirmed);
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.internal.election.UncontestedStore;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateStore;
@@ -14,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The lease store for {@code lease.store=none}, which assumes that this process is the only instance. Terms are kept in
- * memory only. The lease is free at once, even after the process was suspended for longer than the ttl. The instance
- * waits only if the configured store shows a live leader.
+ * memory only, and a pause of the process doesn't end them. The lease is free at once. The instance waits only if the
+ * configured store shows a live leader.
  *
  * <p>The lease's id and the last epoch come from the configured stores. The existing state therefore stays usable and
  * fenced. It also still belongs to the lease if the election is turned on again.
  */
-final class SingleInstanceStore implements LeaseStore {
+final class SingleInstanceStore implements UncontestedStore {
     private final LeaseStore configured;
     private final @Nullable StateStore states;
     private final LeaseRuntime runtime;
@@ -57,6 +58,11 @@ final class SingleInstanceStore implements LeaseStore {
                     + ". Stop it, or set lease.store as it does. This instance leads once that lease is released or has"
                     + " expired");
         }
+    }
+
+    @Override
+    public boolean isUncontested() {
+        return true;
     }
 
     @Override

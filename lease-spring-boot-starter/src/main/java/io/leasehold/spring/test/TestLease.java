@@ -3,6 +3,8 @@ package io.leasehold.spring.test;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
@@ -13,7 +15,6 @@ import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
-import java.io.Closeable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -28,8 +29,8 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * An in-memory lease that a test can grant to the application and revoke. Initially, a simulated other instance holds
  * the lease. Thread-safe.
  *
- * <p>The lease expires in real time, so tests need a short ttl. {@link LeaseTest} sets one. Methods that wait time out
- * after 30 seconds.
+ * <p>A term outlasts a breakpoint. It expires only after {@link #freeze()}, and in real time, so such a test needs a
+ * short ttl. {@link LeaseTest} sets one. Methods that wait time out after 30 seconds in which the test's thread ran.
  */
 public final class TestLease {
     private static final String OTHER = "another";
@@ -40,8 +41,7 @@ public final class TestLease {
     private final Supplier<LeaderLifecycle> application;
     private final LeaseStore leases = MemoryStores.lease();
     private final StateStore states = MemoryStores.state();
-    private final LeaseStore store = new Store();
-    private volatile boolean frozen;
+    private final TestLeaseStore store = new TestLeaseStore(leases, "memory of a test");
 
     /** The lifecycle is resolved lazily, because it depends on the stores of this object. */
     TestLease(Supplier<LeaderLifecycle> application) {
@@ -56,7 +56,7 @@ public final class TestLease {
      * @throws IllegalStateException if the wait times out
      */
     public LeaderLease grant() {
-        frozen = false;
+        store.setFrozen(false);
         LeaseSnapshot found = readLease();
         LeaseRecord record = Objects.requireNonNull(found.record());
         if (record.holder().equals(OTHER)) {
@@ -75,7 +75,7 @@ public final class TestLease {
      * @throws IllegalStateException if the wait times out
      */
     public void revoke() {
-        frozen = false;
+        store.setFrozen(false);
         claimForOther();
         LeaderLifecycle lifecycle = application.get();
         await("stop", () -> !lifecycle.lease().isHeld() && lifecycle.listeners().stage() == Stage.HELD_BACK);
@@ -101,12 +101,13 @@ public final class TestLease {
      * term ends by the deadline. A standby remains a standby.
      */
     public void freeze() {
-        frozen = true;
+        application.get().lease().current().map(Terms::of).ifPresent(Term::skipPause);
+        store.setFrozen(true);
     }
 
     /** Ends the outage that {@link #freeze()} simulates. */
     public void thaw() {
-        frozen = false;
+        store.setFrozen(false);
     }
 
     /**
@@ -132,7 +133,7 @@ public final class TestLease {
                 }
             });
         } else {
-            frozen = false;
+            store.setFrozen(false);
             claimForOther();
         }
         await("end its term", () -> !fenced.isHeld());
@@ -184,10 +185,10 @@ public final class TestLease {
         }
     }
 
+    /** Counts the polls instead of the time, which also passes at a breakpoint. */
     private void await(String what, BooleanSupplier condition) {
-        long begunNs = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - begunNs > TIMEOUT.toNanos()) {
+        for (long polls = 0; !condition.getAsBoolean(); polls++) {
+            if (polls * POLL_INTERVAL_MS > TIMEOUT.toMillis()) {
                 LeaderLifecycle lifecycle = application.get();
                 throw new IllegalStateException("The application does not " + what + ": "
                         + lifecycle.lease().status() + ", " + lifecycle.listeners());
@@ -197,43 +198,6 @@ public final class TestLease {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("Interrupted before the application could " + what, e);
-            }
-        }
-    }
-
-    private final class Store implements LeaseStore {
-
-        @Override
-        public LeaseSnapshot read() throws LeaseStoreException {
-            refuseWhileFrozen();
-            return leases.read();
-        }
-
-        @Override
-        public void initialize() throws LeaseStoreException {
-            refuseWhileFrozen();
-            leases.initialize();
-        }
-
-        @Override
-        public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
-            refuseWhileFrozen();
-            return leases.replace(expected, next);
-        }
-
-        @Override
-        public Closeable watch(Runnable onChange) {
-            return leases.watch(onChange);
-        }
-
-        @Override
-        public String location() {
-            return "memory of a test";
-        }
-
-        private void refuseWhileFrozen() throws LeaseStoreException {
-            if (frozen) {
-                throw new LeaseStoreException("The lease has been frozen by a test");
             }
         }
     }

@@ -82,9 +82,11 @@ public final class TestLeases implements LeaseStores {
 
     @Override
     public LeaseStore leaseStore(LeaseSettings settings) {
-        return isPartitioned(settings)
-                ? MemoryStores.lease()
-                : getOrCreate(settings.name()).leaseStore();
+        if (isPartitioned(settings)) {
+            LeaseStore member = MemoryStores.lease();
+            return new TestLeaseStore(member, member.location());
+        }
+        return getOrCreate(settings.name()).leaseStore();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.leasehold.internal.partition.member;
 
 import io.leasehold.internal.election.CachingLeaseStore;
+import io.leasehold.internal.election.UncontestedStore;
 import io.leasehold.internal.partition.member.MemberLease.Heartbeat;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An old answer is safe only because a claim is a conditional write. A store without one, such as the file store, is
  * therefore always read.
  */
-final class PolledLeaseStore implements CachingLeaseStore {
+final class PolledLeaseStore implements CachingLeaseStore, UncontestedStore {
     private final LeaseStore store;
     private final Runnable onNewHolder;
 
@@ -86,6 +87,11 @@ final class PolledLeaseStore implements CachingLeaseStore {
     @Override
     public boolean lastReadWasCached() {
         return lastReadWasCached;
+    }
+
+    @Override
+    public boolean isUncontested() {
+        return UncontestedStore.isUncontested(store);
     }
 
     /** A cache that stays behind would make the lease seem to change back and forth, and never to expire. */
