@@ -15,7 +15,8 @@ public final class ScheduledTime {
      * The scheduled time of the job that this thread is running. For an interval job without
      * {@link LeaderOnly#catchUp()}, it is the time of the scheduler's call.
      *
-     * @return empty outside a {@code @LeaderOnly} job, and if the application itself has called the method
+     * @return empty outside a {@code @LeaderOnly} job, and if the application itself has called the method. A test
+     *     can set the time with {@code TestLease.runJob}
      */
     public static Optional<Instant> current() {
         return Optional.ofNullable(ScheduledRun.currentTime());

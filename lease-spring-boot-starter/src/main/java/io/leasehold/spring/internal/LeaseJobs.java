@@ -40,6 +40,7 @@ public final class LeaseJobs {
     private final Map<String, Entry> jobs = new ConcurrentSkipListMap<>();
     private volatile Future<?> write = CompletableFuture.completedFuture(null);
     private volatile @Nullable Lease term;
+    private volatile boolean heldBack;
 
     /** Adds a job. The factory receives its name, with the first number from {@code first} on that no other job has. */
     public synchronized <J extends Entry> J add(String name, int first, Function<String, J> factory) {
@@ -53,6 +54,15 @@ public final class LeaseJobs {
         jobs.put(unique, job);
         job.onTerm(term);
         return job;
+    }
+
+    /** Whether a test has made the jobs skip the calls of their scheduler. */
+    public boolean areHeldBack() {
+        return heldBack;
+    }
+
+    public void setHeldBack(boolean heldBack) {
+        this.heldBack = heldBack;
     }
 
     public List<String> names() {

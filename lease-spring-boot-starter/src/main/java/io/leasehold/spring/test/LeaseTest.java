@@ -17,7 +17,7 @@ import org.springframework.test.context.TestPropertySource;
  * a parameter, or {@link TestLeases} if the application has several leases.
  *
  * <p>Before each test, the application becomes a standby and its checkpoints are removed. The ttl is three seconds,
- * unless the test class overrides it with its own property source.
+ * unless the test class overrides it with its own property source. A breakpoint doesn't end a term.
  *
  * <p>In a slice such as {@code @DataJpaTest} or {@code @WebMvcTest}, the annotation adds the beans of the lease.
  * Listeners that the slice leaves out are ignored.

@@ -8,6 +8,10 @@ import io.leasehold.internal.term.Terms;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.ScheduledTime;
+import io.leasehold.spring.internal.LeaseJobs;
+import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.job.TestRuns;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;
@@ -33,6 +37,21 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * short ttl. {@link LeaseTest} sets one. Methods that wait time out after 30 seconds in which the test's thread ran.
  */
 public final class TestLease {
+    /**
+     * The call of a job.
+     *
+     * @param <E> the checked exception of the job, if it has one
+     */
+    @FunctionalInterface
+    public interface Job<E extends Exception> {
+        /**
+         * Calls the job's method on its bean.
+         *
+         * @throws E if the job throws it
+         */
+        void run() throws E;
+    }
+
     private static final String OTHER = "another";
     private static final Duration OTHER_TTL = Duration.ofDays(365);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -81,9 +100,48 @@ public final class TestLease {
         await("stop", () -> !lifecycle.lease().isHeld() && lifecycle.listeners().stage() == Stage.HELD_BACK);
     }
 
-    /** Makes the application a standby, and removes its checkpoints. */
+    /**
+     * Keeps the scheduler from running this lease's {@code @LeaderOnly} jobs, for the rest of the test. Their times are
+     * skipped, also with {@code catchUp}. Call this method before {@link #grant()}, because it doesn't stop a run that
+     * has begun. Other {@code @Scheduled} methods still run.
+     */
+    public void holdSchedules() {
+        jobs().setHeldBack(true);
+    }
+
+    /**
+     * Runs a job on this thread as its scheduler would, with all its advice. {@link ScheduledTime#current()} is the
+     * given time. A standby skips the run. Unlike the scheduler's call, this one waits if the job is already running,
+     * isn't recorded, and throws the job's exception. It doesn't wait for an {@code @Async} job.
+     *
+     * @param time any time, even one that the schedule doesn't have or that has already run
+     * @param job calls a method with {@code @LeaderOnly} and {@code @Scheduled} on its bean, as in {@code report::send}
+     * @param <E> the checked exception of the job, if it has one
+     * @throws E if the job throws it
+     * @throws IllegalArgumentException if {@code job} has called no such method
+     */
+    public <E extends Exception> void runJob(Instant time, Job<E> job) throws E {
+        boolean called;
+        TestRuns.begin(Objects.requireNonNull(time));
+        try {
+            job.run();
+        } finally {
+            called = TestRuns.end();
+        }
+        if (!called) {
+            throw new IllegalArgumentException("No job was called. Call a method with @LeaderOnly and a repeating"
+                    + " @Scheduled on the injected bean, as in runJob(time, report::send)");
+        }
+    }
+
+    private LeaseJobs jobs() {
+        return ManagedLease.ACCESSOR.get(application.get()).group().admission().jobs();
+    }
+
+    /** Makes the application a standby, removes its checkpoints, and lets its schedules run. */
     void reset() {
         revoke();
+        jobs().setHeldBack(false);
         LeaderLease lease = application.get().lease();
         if (!lease.status().resting().isZero()) {
             lease.rest(Duration.ZERO);

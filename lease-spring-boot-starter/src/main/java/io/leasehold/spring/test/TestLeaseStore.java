@@ -47,6 +47,11 @@ final class TestLeaseStore implements UncontestedStore {
     }
 
     @Override
+    public boolean hasConditionalWrites() {
+        return leases.hasConditionalWrites();
+    }
+
+    @Override
     public Closeable watch(Runnable onChange) {
         return leases.watch(onChange);
     }

@@ -49,6 +49,8 @@ final class JobTask {
                 && proxied.getMethod().getName().equals(call.job.method().getName())) {
             PENDING.remove();
             call.run.attachTo(proxied);
+        } else if (invocation instanceof ProxyMethodInvocation proxied) {
+            TestRuns.attachTo(proxied);
         }
         return invocation.proceed();
     }
@@ -56,6 +58,10 @@ final class JobTask {
     void run(ScheduledRun run) {
         if (skips(run)) {
             lease.countSkippedCall();
+            return;
+        }
+        // After the check of the lease, because a test holds the jobs back before it grants the lease.
+        if (lease.jobs().areHeldBack()) {
             return;
         }
         PENDING.set(new Call(job, run));

@@ -40,15 +40,15 @@ final class OneTimeJobs {
             return task;
         }
         return new JobRunnable(methods.get(0), task, () -> !lease.isOpen(), () -> {
-            if (lease.isOpen()) {
-                task.run();
-            } else {
+            if (!lease.isOpen()) {
                 lease.countSkippedCall();
                 LOG.warn(
                         "The only run of the @LeaderOnly method {} was skipped, because this instance isn't the active"
                                 + " leader of '{}'",
                         task,
                         lease.leaseName());
+            } else if (!lease.jobs().areHeldBack()) {
+                task.run();
             }
         });
     }

@@ -43,6 +43,7 @@ public final class ScheduledRun {
     private final AtomicBoolean attempting = new AtomicBoolean();
     private volatile @Nullable Runnable onStoreFailure;
     private volatile Consumer<CompletableFuture<Void>> onOverlap;
+    private volatile boolean waits;
 
     /** Of the latest attempt. Null unless the job retries. */
     private volatile @Nullable StoreFailures storeFailures;
@@ -92,9 +93,14 @@ public final class ScheduledRun {
         onOverlap = listener;
     }
 
+    /** Makes even the first attempt wait if the method is already running. */
+    void waitForOtherRun() {
+        waits = true;
+    }
+
     /** Whether to wait if the method is already running. Skipping a retry would drop it, unless the job catches up. */
     public boolean waitsForOtherRun() {
-        return begunIn != null && onStoreFailure == null;
+        return waits || (begunIn != null && onStoreFailure == null);
     }
 
     /** Called instead of an attempt if the method is already running. */

@@ -1,0 +1,59 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.spring.internal.CallLimit;
+import java.lang.reflect.Method;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+
+/**
+ * Turns a test's call of a job into a {@link ScheduledRun}. Each run has a history of its own, so the job's record can't
+ * skip it, and doesn't change. Thread-safe.
+ */
+public final class TestRuns {
+    private static final ThreadLocal<@Nullable Instant> PENDING = new ThreadLocal<>();
+    private static final Schedule ANY_SCHEDULE = new Schedule.Interval(Instant.MIN, Duration.ofDays(1), true);
+
+    private TestRuns() {}
+
+    /** Gives the time to the next job that this thread calls. {@link #end()} must follow. */
+    public static void begin(Instant time) {
+        PENDING.set(time);
+    }
+
+    /** Returns whether the thread has called a job. */
+    public static boolean end() {
+        boolean called = PENDING.get() == null;
+        PENDING.remove();
+        return called;
+    }
+
+    static void attachTo(ProxyMethodInvocation invocation) {
+        Instant time = PENDING.get();
+        if (time != null && isScheduled(invocation)) {
+            PENDING.remove();
+            JobHistory history = new JobHistory(
+                    new RecordEntry(invocation.getMethod().getName(), term -> null),
+                    ANY_SCHEDULE,
+                    JobHistory.Mode.IN_MEMORY,
+                    Clock.systemUTC(),
+                    new CallLimit(null));
+            ScheduledRun run = new ScheduledRun(history, time, (own, term) -> true, () -> false);
+            run.waitForOtherRun();
+            run.attachTo(invocation);
+        }
+    }
+
+    private static boolean isScheduled(ProxyMethodInvocation invocation) {
+        Method method =
+                AopUtils.getMostSpecificMethod(invocation.getMethod(), AopUtils.getTargetClass(invocation.getProxy()));
+        return !AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class)
+                .isEmpty();
+    }
+}
