@@ -49,7 +49,9 @@ final class Remedies {
             case NO_TABLE ->
                 "There is no table " + table + " that this user can see. Create it with the script"
                         + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. The Spring Boot starter creates"
-                        + " it if lease.jdbc.initialize-schema is always, and the application has spring-boot-starter-jdbc.";
+                        + " it if lease.jdbc.initialize-schema is always, and the application has spring-boot-starter-jdbc."
+                        + " In a test, set lease.store=none instead. Never do that in production with several"
+                        + " instances, because each would lead.";
             case OTHER_COLUMNS ->
                 isFormat1.getAsBoolean()
                         ? Format1Table.remedy(table)

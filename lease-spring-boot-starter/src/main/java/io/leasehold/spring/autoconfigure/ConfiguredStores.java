@@ -78,7 +78,8 @@ final class ConfiguredStores implements LeaseStores {
     private StoreFactory factory(String property, Store store) {
         StoreFactory factory = factories.get(StoreAdvice.key(store));
         if (factory == null) {
-            throw advice.unavailable(property, store);
+            Store ofState = properties.state().store();
+            throw advice.unavailable(property, store, ofState != null && ofState != Store.NONE);
         }
         return factory;
     }

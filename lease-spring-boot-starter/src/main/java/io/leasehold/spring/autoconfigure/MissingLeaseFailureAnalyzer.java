@@ -1,0 +1,84 @@
+package io.leasehold.spring.autoconfigure;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseSettings;
+import io.leasehold.partition.Partitions;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.LeaseInstances;
+import io.leasehold.spring.LeaseStores;
+import io.leasehold.state.LeaderState;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseStore;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
+
+/**
+ * Explains a bean of the lease that is missing because the starter is off. Comes before Spring Boot's analyzer, which
+ * would suggest defining the bean.
+ */
+@Order(Ordered.HIGHEST_PRECEDENCE)
+final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBeanDefinitionException> {
+    private static final Set<Class<?>> TYPES = Set.of(
+            LeaderState.class,
+            LeaderLease.class,
+            LeaderLifecycle.class,
+            Partitions.class,
+            LeaseInstances.class,
+            LeaseSettings.class,
+            LeaseStores.class,
+            LeaseStore.class,
+            StateStore.class);
+
+    private final BeanFactory beans;
+    private final Environment environment;
+
+    MissingLeaseFailureAnalyzer(BeanFactory beans, Environment environment) {
+        this.beans = beans;
+        this.environment = environment;
+    }
+
+    @Override
+    protected @Nullable FailureAnalysis analyze(Throwable rootFailure, NoSuchBeanDefinitionException cause) {
+        Class<?> type = cause.getBeanType();
+        if (type == null
+                || !TYPES.contains(type)
+                || cause.getNumberOfBeansFound() > 0
+                || beans.containsBean(Leases.BEAN)) {
+            return null;
+        }
+        String need = consumer(rootFailure) + " needs a bean of type " + type.getName() + ". ";
+        if (!environment.getProperty(EnableAutoConfiguration.ENABLED_OVERRIDE_PROPERTY, Boolean.class, true)) {
+            return new FailureAnalysis(
+                    need + "Auto-configuration is off, as it is in a test slice, so there is no lease.",
+                    "Add @LeaseTest to the test class, or mock the bean. lease.store=none has no effect in a slice.",
+                    cause);
+        }
+        if (!OnEnabled.isEnabled(environment)) {
+            return new FailureAnalysis(
+                    need + "lease.enabled is false, so there is no lease.",
+                    "Remove lease.enabled=false. In a test or a local run, set lease.store=none instead. Never do that"
+                            + " in production with several instances, because each would lead.",
+                    cause);
+        }
+        return null;
+    }
+
+    private static String consumer(Throwable failure) {
+        String consumer = "The application";
+        for (Throwable each = failure; each != null; each = each.getCause()) {
+            if (each instanceof BeanCreationException creation && creation.getBeanName() != null) {
+                consumer = "The bean '" + creation.getBeanName() + "'";
+            }
+        }
+        return consumer;
+    }
+}
