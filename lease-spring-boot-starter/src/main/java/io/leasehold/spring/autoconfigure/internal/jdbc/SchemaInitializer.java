@@ -1,7 +1,11 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.internal.sql.SqlFailure;
+import io.leasehold.store.LeaseConfigurationException;
 import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
 import java.util.List;
+import java.util.Locale;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,10 +27,12 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
     private static final String SCRIPTS = "classpath:io/leasehold/jdbc/schema-@@platform@@.sql";
     private static final int ATTEMPTS = 3;
 
+    private final DatabaseInitializationMode mode;
     private final TableNames tables;
 
     public SchemaInitializer(DataSource dataSource, DatabaseInitializationMode mode, TableNames tables) {
         super(dataSource, settings(dataSource, mode));
+        this.mode = mode;
         this.tables = tables;
     }
 
@@ -50,7 +56,26 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
                 tables.schemas().forEach(this::createSchema);
             }
         }
-        migrateAndCreate(scripts);
+        try {
+            migrateAndCreate(scripts);
+        } catch (ScriptException e) {
+            if (e.getCause() instanceof SQLException cause && !SqlFailure.isOperational(cause)) {
+                throw refused(cause, e);
+            }
+            throw e;
+        }
+    }
+
+    private LeaseConfigurationException refused(SQLException cause, ScriptException failure) {
+        return new LeaseConfigurationException(
+                "lease.jdbc.initialize-schema is " + mode.name().toLowerCase(Locale.ROOT) + ", but the tables "
+                        + tables.leases() + " and " + tables.states() + " can't be created or migrated: "
+                        + cause.getMessage(),
+                "Let the database user create and alter these tables. Or run a script of the library's jar as a user who"
+                        + " may: io/leasehold/jdbc/schema-<database>.sql for a missing table, or migrate-1-to-2-<database>.sql"
+                        + " for a table of an earlier release. The application's user then needs only select, insert and"
+                        + " update on both tables.",
+                failure);
     }
 
     /** Called only after a failure, because the statement needs a privilege even if the schema exists. */
@@ -71,8 +96,11 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
     private void migrateAndCreate(Scripts scripts) {
         TableMigrations migrations = new TableMigrations(getDataSource(), tables);
         migrations.migrateLeases();
-        for (Resource script : scripts) {
-            super.runScripts(new Scripts(List.of(tables.applyTo(script))).encoding(StandardCharsets.UTF_8));
+        // "If not exists" needs the privilege to create the table even if it exists.
+        if (!migrations.tablesExist()) {
+            for (Resource script : scripts) {
+                super.runScripts(new Scripts(List.of(tables.applyTo(script))).encoding(StandardCharsets.UTF_8));
+            }
         }
         migrations.upgradeStates();
     }

@@ -51,6 +51,11 @@ final class TableMigrations {
         }
     }
 
+    /** Whether both tables exist, and this user may read them. */
+    boolean tablesExist() {
+        return !columns(tables.leases()).isEmpty() && !columns(tables.states()).isEmpty();
+    }
+
     void upgradeStates() {
         if (columns(tables.states()).containsAll(STATES)) {
             DatabasePopulatorUtils.execute(
@@ -80,7 +85,7 @@ final class TableMigrations {
                     .sql("select * from " + table + " where 1 = 0")
                     .query(names);
         } catch (RuntimeException e) {
-            LOG.debug("The table {} is missing or unreadable, and is not migrated", table, e);
+            LOG.debug("The table {} is missing or unreadable", table, e);
             return Set.of();
         }
     }
