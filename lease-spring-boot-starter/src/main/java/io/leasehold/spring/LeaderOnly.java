@@ -16,7 +16,7 @@ import java.lang.annotation.Target;
  *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a
  *       function of Spring Cloud Stream: the source of its messages runs on the leader only. If it can't be found, the
  *       start fails. The starter only warns if another container that follows a lease may be the source.
- *   <li>On a {@link LeaderStream} bean: it names the stream's lease.
+ *   <li>On a {@link LeaderStream} bean or a {@code PubSubListenerContainer} bean: it names the bean's lease.
  *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a
  *       standby. A leader that steps down begins no scheduled run, and admits other calls only while its work is
  *       running. A call within a leader's message, another annotated method, or an event or action of a partition is

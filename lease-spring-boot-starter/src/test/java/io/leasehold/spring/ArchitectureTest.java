@@ -182,8 +182,8 @@ class ArchitectureTest {
             onlyKnows("integration", "org.springframework.integration..");
 
     @ArchTest
-    static final ArchRule onlyItsEndpointsKnowPubSub =
-            onlyKnows("integration\\.PubSub(Endpoint|Poller)", "com.google..", "io.grpc..");
+    static final ArchRule onlyItsPackageAndItsEndpointsKnowPubSub =
+            onlyKnows("pubsub|integration\\.PubSub(Endpoint|Poller)", "com.google..", "io.grpc..");
 
     @ArchTest
     static final ArchRule onlyItsClassesKnowSpringCloudStream =

@@ -2,9 +2,8 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.Acknowledgements;
 import io.leasehold.spring.internal.EndpointContainer;
-import io.leasehold.spring.internal.StopTimeouts;
-import io.leasehold.spring.internal.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -154,7 +153,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         stopping = true;
         try {
             stopSources();
-            awaitFlush();
+            Acknowledgements.awaitSent(name(), this::awaitQuiet, this::isFlushing, this::finishedPrefetched);
             stopConsumers();
         } finally {
             stopping = false;
@@ -202,24 +201,6 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
         } catch (RuntimeException e) {
             // The endpoint still counts as running, so the stop is retried.
             LOG.warn("Endpoint {} of listener {} could not be stopped", endpoint.getComponentName(), name(), e);
-        }
-    }
-
-    /**
-     * Waits until the sources have sent their acknowledgements. Otherwise a shutdown could close the connection first,
-     * and handled messages would be delivered again.
-     */
-    private void awaitFlush() {
-        long finished;
-        do {
-            finished = finishedPrefetched();
-            awaitQuiet();
-            Waits.pollWhile(this::isFlushing, StopTimeouts.FLUSH);
-        } while (isFlushing() && finishedPrefetched() != finished);
-        if (isFlushing()) {
-            LOG.warn(
-                    "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Check that its source is reachable, and that its handler acks or nacks every message",
-                    name());
         }
     }
 

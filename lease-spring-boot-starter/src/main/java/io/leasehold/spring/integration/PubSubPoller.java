@@ -6,6 +6,7 @@ import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import io.grpc.Context;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.pubsub.internal.SubscriptionProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,7 @@ final class PubSubPoller extends InboundEndpoint {
 
     private final SourcePollingChannelAdapter poller;
     private final PubSubMessageSource source;
-    private final PubSubEndpointProbe probe;
+    private final SubscriptionProbe probe;
     private final AtomicInteger pendingNacks = new AtomicInteger();
 
     /** The source isn't thread-safe. */
@@ -51,7 +52,7 @@ final class PubSubPoller extends InboundEndpoint {
         super(poller);
         this.poller = poller;
         this.source = (PubSubMessageSource) source;
-        this.probe = new PubSubEndpointProbe(LeaseRuntime.of(context), () -> PubSubEndpointProbe.factoriesOf(context));
+        this.probe = new SubscriptionProbe(LeaseRuntime.of(context), () -> SubscriptionProbe.factoriesOf(context));
         if (this.source.getMaxFetchSize() > 1) {
             addLifecycle();
         }

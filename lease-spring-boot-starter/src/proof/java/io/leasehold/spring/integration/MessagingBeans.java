@@ -8,6 +8,7 @@ import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.integration.MessagingInstance.Work;
+import io.leasehold.spring.pubsub.PubSubListenerContainer;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -128,6 +129,13 @@ final class MessagingBeans {
         @LeaderOnly
         public void accept(String text) {
             work.store(text);
+        }
+    }
+
+    static class Container {
+        @Bean
+        PubSubListenerContainer container(PubSubTemplate template, Work work) {
+            return new PubSubListenerContainer(template, "orders", String.class, work::store);
         }
     }
 

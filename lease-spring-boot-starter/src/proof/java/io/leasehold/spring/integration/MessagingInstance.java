@@ -2,13 +2,10 @@ package io.leasehold.spring.integration;
 
 import static org.awaitility.Awaitility.await;
 
-import com.google.api.gax.core.NoCredentialsProvider;
-import com.google.cloud.spring.autoconfigure.pubsub.GcpPubSubAutoConfiguration;
-import com.google.cloud.spring.autoconfigure.pubsub.GcpPubSubEmulatorAutoConfiguration;
-import com.google.cloud.spring.core.GcpProjectIdProvider;
 import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.PubSubClient;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
@@ -38,24 +35,13 @@ record MessagingInstance(Replica replica, Work work, TestClock clock) implements
 
     static MessagingInstance onPubSub(String address, LeaseStore store, List<Class<?>> beans, String... properties) {
         return start(store, beans, context -> {
-            connectToPubSub(context, address);
+            PubSubClient.connect(context, address);
             TestPropertyValues.of(
                             "spring.cloud.stream.default-binder=pubsub",
                             "spring.cloud.stream.gcp.pubsub.bindings.orders-in-0.consumer.auto-create-resources=false")
                     .and(properties)
                     .applyTo(context);
         });
-    }
-
-    /** With a dummy project, no credentials and no environment detection, the client knows only this address. */
-    static void connectToPubSub(GenericApplicationContext context, String address) {
-        TestPropertyValues.of(
-                        "spring.cloud.gcp.pubsub.emulator-host=" + address, "spring.cloud.gcp.pubsub.project-id=dummy")
-                .applyTo(context);
-        context.registerBean(GcpProjectIdProvider.class, () -> () -> "dummy");
-        context.registerBean(NoCredentialsProvider.class, NoCredentialsProvider::create);
-        context.registerBean(GcpPubSubEmulatorAutoConfiguration.class);
-        context.registerBean(GcpPubSubAutoConfiguration.class);
     }
 
     static MessagingInstance start(

@@ -22,7 +22,7 @@ class PubSubBenchmark {
 
     /** The baseline prefetches one message for each thread, so it has nothing to give back. */
     @ParameterizedTest
-    @CsvSource({"ROLE, 4", "ROLE, 1000", "BINDING_NAME, 1000", "RECIPE, 1000"})
+    @CsvSource({"ROLE, 4", "CONTAINER, 1000", "ROLE, 1000", "BINDING_NAME, 1000"})
     void handOver(PubSubSetUp setUp, int prefetch) {
         List<Long> millis = Stream.generate(() -> measure(setUp, prefetch))
                 .limit(ROUNDS)

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.ListenerContract;
+import io.leasehold.spring.support.PubSubEmulator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -45,7 +45,7 @@ class PubSubGiveBackTest {
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
 
     @ParameterizedTest
-    @CsvSource({"ROLE, false", "SERVICE_ACTIVATOR, true", "BINDING_NAME, false", "RECIPE, false"})
+    @CsvSource({"CONTAINER, false", "CONTAINER, true", "ROLE, false", "SERVICE_ACTIVATOR, true", "BINDING_NAME, false", "RECIPE, false"})
     void underADeadLetterPolicyOnlyAFirstDeliveryIsGivenBack(PubSubSetUp setUp, boolean shutdown) {
         giveBackOnce(setUp);
         try (MessagingInstance second = receiveTheRest(setUp)) {
@@ -61,10 +61,11 @@ class PubSubGiveBackTest {
         }
     }
 
-    @Test
-    void whatAStopCannotFinishInTimeIsGivenBackWithAWarning(CapturedOutput output) {
-        giveBackOnce(PubSubSetUp.BEAN_NAME, PREFETCH + "=200");
-        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME, PREFETCH + "=200")) {
+    @ParameterizedTest
+    @EnumSource(names = {"CONTAINER", "BEAN_NAME"})
+    void whatAStopCannotFinishInTimeIsGivenBackWithAWarning(PubSubSetUp setUp, CapturedOutput output) {
+        giveBackOnce(setUp, PREFETCH + "=200");
+        try (MessagingInstance second = receiveTheRest(setUp, PREFETCH + "=200")) {
             assertThat(output).doesNotContain(PREFETCH);
             second.work().beforeStoring = () -> second.clock().advance(Duration.ofSeconds(5));
 
@@ -77,10 +78,11 @@ class PubSubGiveBackTest {
     }
 
     /** The running messages need the drain timeout to finish before the term does. */
-    @Test
-    void aLeaderThatCannotRenewBeginsNoFurtherMessage() {
-        giveBackOnce(PubSubSetUp.BEAN_NAME);
-        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME)) {
+    @ParameterizedTest
+    @EnumSource(names = {"CONTAINER", "BEAN_NAME"})
+    void aLeaderThatCannotRenewBeginsNoFurtherMessage(PubSubSetUp setUp) {
+        giveBackOnce(setUp);
+        try (MessagingInstance second = receiveTheRest(setUp)) {
             store.beforeWrite = () -> {
                 throw new IllegalStateException("down");
             };
@@ -95,11 +97,12 @@ class PubSubGiveBackTest {
         }
     }
 
-    @Test
-    void anAdapterThatTheApplicationStopsBeginsNoFurtherMessage() {
-        giveBackOnce(PubSubSetUp.BEAN_NAME);
-        try (MessagingInstance second = receiveTheRest(PubSubSetUp.BEAN_NAME)) {
-            second.replica().context().getBean("adapter", Lifecycle.class).stop();
+    @ParameterizedTest
+    @CsvSource({"CONTAINER, container", "BEAN_NAME, adapter"})
+    void anAdapterThatTheApplicationStopsBeginsNoFurtherMessage(PubSubSetUp setUp, String bean) {
+        giveBackOnce(setUp);
+        try (MessagingInstance second = receiveTheRest(setUp)) {
+            second.replica().context().getBean(bean, Lifecycle.class).stop();
             await().until(() -> server.openStreams() == 0);
             second.work().proceed();
             await().until(() -> server.waiting() + server.acknowledged().size() == BACKLOG);
@@ -109,7 +112,7 @@ class PubSubGiveBackTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"BEAN_NAME", "BINDING_NAME"})
+    @EnumSource(names = {"CONTAINER", "BEAN_NAME", "BINDING_NAME"})
     void theDefaultPrefetchIsReportedUnderADeadLetterPolicy(PubSubSetUp setUp, CapturedOutput output) {
         server.showAttempts();
         try (MessagingInstance leader = setUp.start(server, store)) {

@@ -10,6 +10,7 @@ import io.leasehold.spring.integration.MessagingBeans.Activator;
 import io.leasehold.spring.integration.MessagingBeans.Adapter;
 import io.leasehold.spring.integration.MessagingBeans.Poller;
 import io.leasehold.spring.integration.MessagingBeans.StreamFunction;
+import io.leasehold.spring.support.PubSubEmulator;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.store.LeaseStore;
 import java.io.IOException;
@@ -38,7 +39,7 @@ class PubSubOutageTest {
     PubSubOutageTest() throws IOException {}
 
     @ParameterizedTest
-    @CsvSource({"adapter, false", "adapter, true", "poller, false", "binding, false"})
+    @CsvSource({"container, false", "container, true", "adapter, false", "adapter, true", "poller, false", "binding, false"})
     void theStandbyTakesOverIfOnlyTheLeaderLosesTheServer(String source, boolean silently) throws IOException {
         try (MessagingInstance leader = start(source, proxy.port());
                 MessagingInstance standby = start(source, server.port())) {
@@ -87,7 +88,7 @@ class PubSubOutageTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"adapter, OK", "poller, NOT_FOUND", "binding, PERMISSION_DENIED"})
+    @CsvSource({"container, OK", "adapter, OK", "poller, NOT_FOUND", "binding, PERMISSION_DENIED"})
     void anIdleSubscriptionIsLeftAlone(String source, Status.Code answer) {
         server.answerProbesWith(answer.toStatus());
         try (MessagingInstance leader = start(source, server.port())) {
@@ -112,7 +113,7 @@ class PubSubOutageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"adapter", "poller"})
+    @ValueSource(strings = {"container", "adapter", "poller"})
     void messagesCountAsAConnectionEvenIfTheProbeFails(String source) {
         server.answerProbesWith(Status.UNAVAILABLE);
         try (MessagingInstance leader = start(source, server.port())) {
@@ -129,6 +130,7 @@ class PubSubOutageTest {
     private MessagingInstance start(String source, int port, String... properties) {
         List<Class<?>> beans = switch (source) {
             case "adapter" -> List.of(Adapter.class, Activator.class);
+            case "container" -> List.of(MessagingBeans.Container.class);
             case "poller" -> List.of(Poller.class);
             default -> List.of(StreamFunction.class);
         };

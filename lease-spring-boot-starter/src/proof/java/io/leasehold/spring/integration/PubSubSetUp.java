@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 /** The ways to let a Pub/Sub subscription follow the lease. */
 @SuppressWarnings("ImmutableEnumChecker")
 enum PubSubSetUp {
+    CONTAINER(List.of(MessagingBeans.Container.class)),
     SERVICE_ACTIVATOR(List.of(Adapter.class, MessagingBeans.LeaderOnlyActivator.class)),
     ROLE("lease.listeners=role:orders", "adapter.role=orders"),
     ERROR_CHANNEL("lease.listeners=role:orders", "adapter.role=orders", "adapter.errors=true"),

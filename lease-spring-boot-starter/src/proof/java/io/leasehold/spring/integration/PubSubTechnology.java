@@ -6,6 +6,8 @@ import io.leasehold.faults.FaultProxy;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.support.BootModules;
 import io.leasehold.spring.support.ListenerTechnology;
+import io.leasehold.spring.support.PubSubClient;
+import io.leasehold.spring.support.PubSubEmulator;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -64,7 +66,7 @@ final class PubSubTechnology implements ListenerTechnology {
     @Override
     public void addListener(GenericApplicationContext context, Consumer<String> handler) {
         emulator().create(context.getEnvironment().getRequiredProperty("destination"));
-        MessagingInstance.connectToPubSub(
+        PubSubClient.connect(
                 context, "127.0.0.1:" + Objects.requireNonNull(network).port());
         context.registerBean(Adapter.class);
         context.registerBean(Orders.class, () -> new Orders(handler));

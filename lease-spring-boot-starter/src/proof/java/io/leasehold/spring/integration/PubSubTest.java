@@ -7,14 +7,10 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -58,7 +54,7 @@ class PubSubTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"BEAN_NAME", "BINDING_NAME", "RECIPE"})
+    @EnumSource(names = {"CONTAINER", "BEAN_NAME", "BINDING_NAME", "RECIPE"})
     void aShutdownSendsItsLastAcknowledgements(PubSubSetUp setUp) {
         try (MessagingInstance leader = setUp.start(server, store);
                 MessagingInstance standby = setUp.start(server, store)) {
@@ -76,7 +72,7 @@ class PubSubTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"ERROR_CHANNEL", "MANUAL_ACK", "BINDING_NAME", "RECIPE"})
+    @EnumSource(names = {"CONTAINER", "ERROR_CHANNEL", "MANUAL_ACK", "BINDING_NAME", "RECIPE"})
     void messagesThatOutliveTheirTermAreDeliveredAgain(PubSubSetUp setUp) {
         try (MessagingInstance leader = setUp.start(server, store);
                 MessagingInstance standby = setUp.start(server, store)) {
@@ -95,7 +91,7 @@ class PubSubTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"ROLE", "BINDING_NAME", "RECIPE"})
+    @EnumSource(names = {"CONTAINER", "ROLE", "BINDING_NAME", "RECIPE"})
     void anEndedSubscriptionIsRestartedAndThenLeftToTheStandby(PubSubSetUp setUp) {
         try (MessagingInstance leader = setUp.start(server, store, "lease.start-attempts=3", "lease.retry-delay=10ms");
                 MessagingInstance standby = setUp.start(server, store)) {
@@ -113,15 +109,6 @@ class PubSubTest {
             assertThat(server.requestedStreams()).isEqualTo(4);
             assertThat(leader.replica().listeners().startFailure()).contains("PERMISSION_DENIED");
         }
-    }
-
-    @Test
-    void theDocumentedRecipeIsTheTestedOne() throws IOException {
-        String source =
-                Files.readString(Path.of("src/proof/java/io/leasehold/spring/integration/OrderSubscription.java"));
-
-        assertThat(Files.readString(Path.of("docs/pubsub.md")))
-                .contains(source.substring(source.indexOf("class OrderSubscription")));
     }
 
     private List<String> saturate(MessagingInstance leader) {

@@ -3,6 +3,7 @@ package io.leasehold.spring.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.api.gax.core.NoCredentialsProvider;
 import com.jayway.jsonpath.JsonPath;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.RabbitNode;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -28,6 +30,8 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -74,6 +78,22 @@ class BootVersionApplicationCheck {
             assertThat(work(second)).containsExactly("second confidential-0", "second event-2", "second payment");
             assertShows(first, false);
             assertShows(second, true);
+        }
+    }
+
+    @Test
+    void onlyTheLeadersContainerReadsPubSub() {
+        try (PubSubServer server = new PubSubServer()) {
+            String host = "spring.cloud.gcp.pubsub.emulator-host=" + server.address();
+            try (Instance first = start(WithContainer.class, host);
+                    Instance second = start(WithContainer.class, host)) {
+                server.publish("{\"number\": 1, \"text\": \"tea\"}");
+
+                await().atMost(LIMIT).until(() -> server.acknowledged().size() == 1);
+                assertThat(first.context().getBean(WithContainer.class).saved).containsExactly(new Order(1, "tea"));
+                assertThat(second.context().getBean(WithContainer.class).saved).isEmpty();
+                assertThat(server.requestedStreams()).isOne();
+            }
         }
     }
 
@@ -172,6 +192,23 @@ class BootVersionApplicationCheck {
 
     @EnableAutoConfiguration
     static class Idle {}
+
+    @EnableAutoConfiguration
+    @Import(OrderMessages.class)
+    static class WithContainer {
+        final List<Order> saved = new CopyOnWriteArrayList<>();
+
+        @Bean
+        OrderStore orderStore() {
+            return saved::add;
+        }
+
+        /** Otherwise Google's client would look for a metadata server. */
+        @Bean
+        NoCredentialsProvider googleCredentials() {
+            return NoCredentialsProvider.create();
+        }
+    }
 
     private record Instance(ConfigurableApplicationContext context) implements AutoCloseable {
 

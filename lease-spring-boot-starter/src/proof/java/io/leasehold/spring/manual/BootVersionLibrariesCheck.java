@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaMember;
 import com.tngtech.archunit.core.domain.properties.HasReturnType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
+import io.leasehold.spring.pubsub.PubSubListenerContainer;
 import io.leasehold.spring.test.LeaseTest;
 import io.leasehold.spring.test.TestLease;
 import io.leasehold.state.LeaderState;
@@ -98,6 +99,20 @@ class BootVersionLibrariesCheck {
                 assertThat(state.get("cursor", Cursor.class)).contains(new Cursor(17, 0));
             }
         });
+    }
+
+    @Test
+    void aPubSubContainerReadsJsonOrNamesTheRemedy() {
+        record Order(long number) {}
+        standby.withPropertyValues("lease.listeners=")
+                .withBean(PubSubListenerContainer.class, () -> new PubSubListenerContainer(mock(), "orders", Order.class, order -> {}))
+                .run(context -> {
+                    if (BOOT_3) {
+                        assertThat(context).getFailure().hasMessageContainingAll("PubSubMessageConverter", "Spring Boot 3.5.13");
+                    } else {
+                        assertThat(context.getBean(PubSubListenerContainer.class).isAutoStartup()).isFalse();
+                    }
+                });
     }
 
     @Test

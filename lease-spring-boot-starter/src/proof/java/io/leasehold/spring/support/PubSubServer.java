@@ -120,6 +120,11 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
         return texts;
     }
 
+    public synchronized void publish(String text) {
+        backlog.add(text);
+        deliver();
+    }
+
     /** As a subscription with a dead-letter policy does. */
     public synchronized void showAttempts() {
         showsAttempts = true;

@@ -4,6 +4,7 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.DependentContainer;
 import io.leasehold.spring.internal.EndpointContainer;
+import io.leasehold.spring.internal.LeaderContainer;
 import io.leasehold.spring.internal.ListenerNames;
 import io.leasehold.spring.internal.Refusals;
 import io.leasehold.spring.internal.stream.Streams;
@@ -26,6 +27,7 @@ import org.springframework.context.SmartLifecycle;
 final class ContainerAssignment {
     private final ApplicationContext context;
     private final Map<String, ListenerContainer> found = new LinkedHashMap<>();
+    private final List<ListenerContainer> leaderContainers;
     private final Set<String> ambiguous = new HashSet<>();
     private final Map<String, ManagedLease> assigned = new LinkedHashMap<>();
 
@@ -33,6 +35,7 @@ final class ContainerAssignment {
         this.context = context;
         List<ListenerContainer> all = new ArrayList<>();
         sources.forEach(source -> source.containers().forEach(all::add));
+        leaderContainers = all.stream().filter(LeaderContainer.class::isInstance).toList();
         Streams streams = context.getBeanProvider(Streams.class).getIfAvailable();
         for (ManagedLease lease : leases) {
             for (ListenerContainer stream :
@@ -81,6 +84,21 @@ final class ContainerAssignment {
                 assigned.putIfAbsent(name, lease);
             }
         });
+    }
+
+    /** Assigns each {@link LeaderContainer} that no lease has taken to the only lease. */
+    void assignLeaderContainers(List<ManagedLease> leases, boolean complete) {
+        for (ListenerContainer container : leaderContainers) {
+            String name = container.name();
+            if (leases.size() == 1) {
+                assignOne(leases.get(0), name);
+            } else if (complete && !assigned.containsKey(name)) {
+                throw Refusals.listener(
+                        "The listener container '" + name + "' names no lease, and the leases are "
+                                + leases.stream().map(ManagedLease::name).toList() + ".",
+                        "Name one of them on its @Bean method, with @LeaderOnly(\"<lease>\").");
+            }
+        }
     }
 
     /**

@@ -252,6 +252,7 @@ public final class ContainerRegistry
         }
         leases.forEach(assignment::assignAvailable);
         assignment.assignDependents();
+        assignment.assignLeaderContainers(leases, complete);
         assignment.apply(complete);
         return assignment.unassigned();
     }

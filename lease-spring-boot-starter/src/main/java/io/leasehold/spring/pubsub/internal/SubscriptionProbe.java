@@ -1,4 +1,4 @@
-package io.leasehold.spring.integration;
+package io.leasehold.spring.pubsub.internal;
 
 import com.google.api.gax.grpc.GrpcCallContext;
 import com.google.api.gax.rpc.ApiException;
@@ -35,8 +35,8 @@ import org.springframework.beans.factory.ListableBeanFactory;
  * message. Any answer counts, even an error. The probe has a connection of its own, so it doesn't notice if only the
  * subscriber's connection is broken. Thread-safe.
  */
-final class PubSubEndpointProbe {
-    private static final Logger LOG = LoggerFactory.getLogger(PubSubEndpointProbe.class);
+public final class SubscriptionProbe {
+    private static final Logger LOG = LoggerFactory.getLogger(SubscriptionProbe.class);
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -63,18 +63,18 @@ final class PubSubEndpointProbe {
     private Future<?> expiry = CompletableFuture.completedFuture(null);
 
     /** After a probe without an answer, the next factory is tried. Without a factory, the server counts as reachable. */
-    PubSubEndpointProbe(LeaseRuntime runtime, Supplier<List<SubscriberFactory>> factories) {
+    public SubscriptionProbe(LeaseRuntime runtime, Supplier<List<SubscriberFactory>> factories) {
         this.runtime = runtime;
         this.factories = factories;
         this.quietSinceNs = runtime.nowNs();
     }
 
     /** The factories of all template beans, because an endpoint doesn't expose its own template. */
-    static List<SubscriberFactory> factoriesOf(ListableBeanFactory beans) {
+    public static List<SubscriberFactory> factoriesOf(ListableBeanFactory beans) {
         return BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, PubSubSubscriberOperations.class, false, false)
                 .values()
                 .stream()
-                .map(PubSubEndpointProbe::factoryOf)
+                .map(SubscriptionProbe::factoryOf)
                 .filter(Objects::nonNull)
                 .distinct()
                 .toList();
@@ -88,18 +88,18 @@ final class PubSubEndpointProbe {
     }
 
     /** The name selects the subscription's own endpoint, if it has one. */
-    void setSubscription(String subscription) {
+    public void setSubscription(String subscription) {
         this.subscription = subscription;
     }
 
     /** To be called at each start, and for each message. */
-    synchronized void reset() {
+    public synchronized void reset() {
         quietSinceNs = runtime.nowNs();
         unansweredSinceNs = null;
     }
 
     /** Whether the probes have had no answer for their timeout. Begins a probe if one is due, and doesn't block. */
-    synchronized boolean isDisconnected(Duration ttl) {
+    public synchronized boolean isDisconnected(Duration ttl) {
         long nowNs = runtime.nowNs();
         if (nowNs - quietSinceNs >= Math.min(MAX_INTERVAL.toNanos(), ttl.toNanos() / 3) && !asking) {
             quietSinceNs = nowNs;

@@ -1,4 +1,4 @@
-package io.leasehold.spring.integration;
+package io.leasehold.spring.support;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
@@ -31,7 +31,7 @@ import org.springframework.util.StringUtils;
 
 /** Google's Pub/Sub emulator, in a process of its own. Each subscription has a topic of the same name. */
 @NullMarked
-final class PubSubEmulator implements AutoCloseable {
+public final class PubSubEmulator implements AutoCloseable {
     private static final String PROJECT = "projects/dummy";
 
     /** The emulator's jar mixes two versions of gRPC, and fails on a cancelled stream without this one. Maven copies it. */
@@ -43,7 +43,7 @@ final class PubSubEmulator implements AutoCloseable {
     private final ManagedChannel channel;
 
     /** Skips the test if the emulator is missing, even with {@code leasehold.require-all}: not every machine can install it. */
-    PubSubEmulator() throws IOException {
+    public PubSubEmulator() throws IOException {
         Path jar = findJar();
         process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -84,17 +84,17 @@ final class PubSubEmulator implements AutoCloseable {
         return abort("Google's Pub/Sub emulator is not installed (package google-cloud-cli-pubsub-emulator)");
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
     /** Does nothing if the subscription exists. */
-    void create(String name) {
+    public void create(String name) {
         create(name, subscription -> {});
     }
 
     /** The dead letters go to the subscription {@code <name>-dead}. */
-    void createWithDeadLetters(String name, int attempts) {
+    public void createWithDeadLetters(String name, int attempts) {
         create(name + "-dead");
         create(
                 name,
@@ -117,7 +117,7 @@ final class PubSubEmulator implements AutoCloseable {
         }
     }
 
-    void publish(String name, List<String> texts) {
+    public void publish(String name, List<String> texts) {
         create(name);
         PublishRequest.Builder request = PublishRequest.newBuilder().setTopic(topic(name));
         texts.forEach(text -> request.addMessages(PubsubMessage.newBuilder().setData(ByteString.copyFromUtf8(text))));
@@ -126,7 +126,7 @@ final class PubSubEmulator implements AutoCloseable {
 
     /** Takes the messages that are waiting now. */
     @SuppressWarnings("deprecation")
-    List<String> pull(String name) {
+    public List<String> pull(String name) {
         return SubscriberGrpc.newBlockingStub(channel)
                 .pull(PullRequest.newBuilder()
                         .setSubscription(subscription(name))

@@ -1,0 +1,39 @@
+package io.leasehold.spring.pubsub;
+
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.HandlerSources;
+import java.util.Collection;
+import java.util.List;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+
+/** Finds the {@link PubSubListenerContainer} beans, and lets {@code @LeaderOnly} on such a bean name its lease. */
+@AutoConfiguration(after = LeaseAutoConfiguration.class)
+@ConditionalOnClass(PubSubTemplate.class)
+@ConditionalOnBean(LeaderLifecycle.class)
+final class LeasePubSubAutoConfiguration {
+    @Bean
+    @ConditionalOnMissingBean(name = "leasePubSubHandlers")
+    HandlerSources leasePubSubHandlers(ListableBeanFactory beans) {
+        return handler -> handler.isFactory() && beans.isTypeMatch(handler.beanName(), PubSubListenerContainer.class)
+                ? List.of(handler.beanName())
+                : List.of();
+    }
+
+    @Bean
+    @Lazy
+    @ConditionalOnMissingBean(name = "leasePubSubListeners")
+    ListenerSource leasePubSubListeners(ListableBeanFactory beans) {
+        Collection<PubSubListenerContainer> containers =
+                beans.getBeansOfType(PubSubListenerContainer.class, false, false).values();
+        return () -> containers.stream().map(PubSubListenerContainer::listener);
+    }
+}

@@ -1,0 +1,65 @@
+package io.leasehold.spring.pubsub;
+
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.core.subscriber.PubSubSubscriberTemplate;
+import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConversionException;
+import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConverter;
+import com.google.cloud.spring.pubsub.support.converter.SimplePubSubMessageConverter;
+import com.google.protobuf.ByteString;
+import com.google.pubsub.v1.PubsubMessage;
+import io.leasehold.spring.internal.Causes;
+import io.leasehold.store.LeaseConfigurationException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Converts messages to the type that a handler takes. */
+record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter) {
+    /** All that the default converter supports. */
+    private static final Set<Class<?>> SIMPLE = Set.of(String.class, byte[].class, ByteString.class, ByteBuffer.class);
+
+    static <T> Payloads<T> of(Class<T> type, PubSubTemplate template, BeanFactory beans) {
+        if (type == PubsubMessage.class) {
+            return new Payloads<>(type, type::cast);
+        }
+        // A test's mock of the template has no converter.
+        PubSubMessageConverter converter = Optional.ofNullable(template.getPubSubSubscriberTemplate())
+                .map(PubSubSubscriberTemplate::getMessageConverter)
+                .orElseGet(SimplePubSubMessageConverter::new);
+        return converter.getClass() == SimplePubSubMessageConverter.class && !SIMPLE.contains(type)
+                ? json(type, beans)
+                : new Payloads<>(type, message -> converter.fromPubSubMessage(message, type));
+    }
+
+    /** Spring Cloud GCP's own JSON converter needs another major version of Jackson on Spring Boot 3.5. */
+    private static <T> Payloads<T> json(Class<T> type, BeanFactory beans) {
+        try {
+            ObjectReader reader = beans.getBeanProvider(JsonMapper.class).getIfUnique(JsonMapper::new).readerFor(type);
+            return new Payloads<>(type, message -> reader.readValue(message.getData().toByteArray()));
+        } catch (LinkageError e) {
+            throw new LeaseConfigurationException(
+                    "Pub/Sub messages can't be read as " + type.getName() + ", because Jackson 3 can't be loaded: " + e + ".",
+                    "Define a PubSubMessageConverter bean, such as JacksonPubSubMessageConverter, or use Spring Boot 3.5.13 or later.");
+        }
+    }
+
+    /** A failure has no cause, because a parser's exception quotes the message. */
+    T read(PubsubMessage message) {
+        String problem;
+        try {
+            T payload = converter.apply(message);
+            if (payload != null) {
+                return payload;
+            }
+            problem = "the result is null";
+        } catch (RuntimeException e) {
+            problem = Causes.rootType(e);
+        }
+        throw new PubSubMessageConversionException("The message can't be converted to " + type.getName() + ": " + problem);
+    }
+}

@@ -1,0 +1,130 @@
+package io.leasehold.spring.pubsub;
+
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.pubsub.v1.PubsubMessage;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.store.LeaseConfigurationException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanNameAware;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextAware;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.util.Assert;
+import org.springframework.util.function.ThrowingConsumer;
+
+/**
+ * Receives the messages of a Google Cloud Pub/Sub subscription on the leader only. Declare it as a bean:
+ *
+ * <pre>{@code
+ * @Bean
+ * PubSubListenerContainer orders(PubSubTemplate template, OrderService service) {
+ *     return new PubSubListenerContainer(template, "orders", Order.class, service::process);
+ * }
+ * }</pre>
+ *
+ * <p>It follows the application's lease. If there are several, name one with {@link LeaderOnly} on the {@code @Bean} method. With
+ * {@code lease.enabled=false}, it runs on every instance, as other listener containers do.
+ *
+ * <p>A message is acknowledged after the handler has returned. It is nacked if its conversion or the handler fails, or if this
+ * instance doesn't lead. The handler's transactions are fenced. A hand-over waits for the running messages, and leaves the
+ * prefetched ones to the next leader.
+ *
+ * <p>The container doesn't guarantee order or a single delivery: Google's client calls the handler on several threads, and Pub/Sub
+ * can deliver a message again. Thread-safe.
+ */
+public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAware, ApplicationContextAware {
+    private final PubSubTemplate template;
+    private final String subscription;
+    private final Function<ApplicationContext, ThrowingConsumer<PubsubMessage>> handler;
+
+    private String name = "";
+    private volatile @Nullable PubSubListener listener;
+
+    /**
+     * Creates a container whose handler takes the payload. The template's message converter converts it. If that is the default
+     * converter, which knows only text and bytes, other types are read as JSON.
+     *
+     * @param <T> the type of the payload
+     * @param template connects to Pub/Sub
+     * @param subscription the short or the full name of an existing subscription
+     * @param type the class of the payload
+     * @param handler does a message's work before it returns
+     */
+    public <T> PubSubListenerContainer(PubSubTemplate template, String subscription, Class<T> type, ThrowingConsumer<? super T> handler) {
+        Assert.notNull(template, "The template must not be null");
+        Assert.hasText(subscription, "The subscription must have a name");
+        Assert.notNull(type, "The type must not be null");
+        Assert.notNull(handler, "The handler must not be null");
+        this.template = template;
+        this.subscription = subscription;
+        this.handler = context -> {
+            Payloads<T> payloads = Payloads.of(type, template, context);
+            return message -> handler.acceptWithException(payloads.read(message));
+        };
+    }
+
+    /**
+     * Creates a container whose handler takes the raw message, with its id and its attributes.
+     *
+     * @param template connects to Pub/Sub
+     * @param subscription the short or the full name of an existing subscription
+     * @param handler does a message's work before it returns
+     */
+    public PubSubListenerContainer(PubSubTemplate template, String subscription, ThrowingConsumer<? super PubsubMessage> handler) {
+        this(template, subscription, PubsubMessage.class, handler);
+    }
+
+    @Override
+    public void setBeanName(String name) {
+        this.name = name;
+    }
+
+    @Override
+    public void setApplicationContext(ApplicationContext context) {
+        listener = new PubSubListener(name, this, template, subscription, handler.apply(context), context);
+    }
+
+    /**
+     * Subscribes. The starter calls this method when the instance begins to lead.
+     *
+     * @throws LeaseConfigurationException if the container can't follow a lease
+     */
+    @Override
+    public void start() {
+        listener().subscribe();
+    }
+
+    /** Unsubscribes and nacks the prefetched messages. It doesn't wait for the running ones, so a handler may call it. */
+    @Override
+    public void stop() {
+        listener().unsubscribe();
+    }
+
+    /** Like {@link #stop()}. The callback runs once the running messages have finished and their acknowledgements are sent. */
+    @Override
+    public void stop(Runnable callback) {
+        listener().unsubscribe(callback);
+    }
+
+    @Override
+    public boolean isRunning() {
+        PubSubListener current = listener;
+        return current != null && current.isSubscribed();
+    }
+
+    @Override
+    public boolean isAutoStartup() {
+        return !listener().followsLease();
+    }
+
+    PubSubListener listener() {
+        PubSubListener current = listener;
+        if (current == null) {
+            throw new LeaseConfigurationException(
+                    "The PubSubListenerContainer of the subscription '" + subscription + "' wasn't created by Spring, so it can't follow a lease.",
+                    "Return it from a @Bean method.");
+        }
+        return current;
+    }
+}

@@ -1,0 +1,161 @@
+package io.leasehold.spring.pubsub.internal;
+
+import com.google.api.core.ApiService.State;
+import com.google.cloud.pubsub.v1.Subscriber;
+import com.google.cloud.spring.pubsub.support.SubscriberFactory;
+import com.google.pubsub.v1.PubsubMessage;
+import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.ShutdownRenewals;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.NestedExceptionUtils;
+
+/**
+ * The rules for a streaming subscription that follows a lease. The listener container and Spring Integration's adapter share them.
+ * Thread-safe.
+ *
+ * <p>A stop only closes the stream, and Google's client goes on delivering up to 1,000 prefetched messages. These are nacked. Under
+ * a dead-letter policy, each nack uses up a delivery attempt, and there may be only five. A stop therefore nacks first deliveries,
+ * and handles redelivered messages until its time runs out.
+ */
+public final class Subscription {
+    private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
+    private static final String PREFETCH =
+            "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count";
+    private static final long DEFAULT_PREFETCH = 1000;
+
+    private final String listener;
+    private final Supplier<LeaderLease> lease;
+    private final LeaseRuntime runtime;
+    private final Duration shutdownTimeout;
+    private final SubscriptionProbe probe;
+    private final AtomicLong finished = new AtomicLong();
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    /** When the current stop got its first prefetched message. */
+    private final AtomicReference<@Nullable Long> stoppedAtNs = new AtomicReference<>();
+
+    private volatile @Nullable Subscriber subscriber;
+
+    /** @param factories those that may have created the subscriber, for the {@link SubscriptionProbe} */
+    public Subscription(String listener, Supplier<LeaderLease> lease, ApplicationContext context, Supplier<List<SubscriberFactory>> factories) {
+        this.listener = listener;
+        this.lease = lease;
+        this.runtime = LeaseRuntime.of(context);
+        this.shutdownTimeout = ShutdownRenewals.phaseTimeout(context);
+        this.probe = new SubscriptionProbe(runtime, factories);
+    }
+
+    public void beforeStart() {
+        probe.reset();
+        stoppedAtNs.set(null);
+    }
+
+    public void started(Subscriber started) {
+        subscriber = started;
+        probe.setSubscription(started.getSubscriptionNameString());
+    }
+
+    /** Warns before the first hand-over if there is a dead-letter policy and the prefetch wasn't lowered. */
+    public void received(PubsubMessage message) {
+        probe.reset();
+        if (!warned.get() && attemptOf(message) > 0 && subscriber != null && prefetch() >= DEFAULT_PREFETCH) {
+            warnOfPrefetch();
+        }
+    }
+
+    /** Decides on a prefetched message that arrives while the leader stops the listener. False if it is to be nacked. */
+    public boolean handlesDuringStop(PubsubMessage message) {
+        stoppedAtNs.compareAndSet(null, runtime.nowNs());
+        if (attemptOf(message) > 1 && hasTimeForMessage(lease.get())) {
+            Long sinceNs = stoppedAtNs.get();
+            if (sinceNs != null && Duration.ofNanos(runtime.nowNs() - sinceNs).compareTo(timeToFinish()) < 0) {
+                finished.incrementAndGet();
+                return true;
+            }
+            warnOfPrefetch();
+        }
+        return false;
+    }
+
+    /** Whether the term has time for another message. A leader that can't renew has only the drain timeout left. */
+    private static boolean hasTimeForMessage(LeaderLease lease) {
+        Duration remaining = lease.current().map(Lease::remaining).orElse(Duration.ZERO);
+        return remaining.compareTo(lease.settings().drainTimeout()) > 0;
+    }
+
+    /** The total number of prefetched messages that were handled during stops. */
+    public long finishedPrefetched() {
+        return finished.get();
+    }
+
+    /** Leaves a third of the shorter limit for the running messages and the release. */
+    private Duration timeToFinish() {
+        Duration stepDownTimeout = lease.get().settings().stepDownTimeout();
+        return Collections.min(List.of(shutdownTimeout, stepDownTimeout))
+                .dividedBy(3)
+                .multipliedBy(2);
+    }
+
+    private void warnOfPrefetch() {
+        if (warned.compareAndSet(false, true)) {
+            String limit = prefetch() == Long.MAX_VALUE ? "unlimited" : Long.toString(prefetch());
+            LOG.warn(
+                    "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
+                            + " hand-over can't finish within {} s lose a delivery attempt, and can be dead-lettered"
+                            + " unhandled. Lower that property to what the listener handles in a few seconds",
+                    listener,
+                    PREFETCH,
+                    subscriber == null ? "unknown" : limit,
+                    timeToFinish().toSeconds());
+        }
+    }
+
+    private long prefetch() {
+        Subscriber current = subscriber;
+        Long limit = current == null ? null : current.getFlowControlSettings().getMaxOutstandingElementCount();
+        return limit == null ? Long.MAX_VALUE : limit;
+    }
+
+    /** Zero if the subscription has no dead-letter policy. */
+    private static int attemptOf(PubsubMessage message) {
+        try {
+            return Objects.requireNonNullElse(Subscriber.getDeliveryAttempt(message), 0);
+        } catch (NumberFormatException e) {
+            // The attempt is an attribute, which a publisher can set too.
+            return 0;
+        }
+    }
+
+    /** Why the server has ended the subscription, or null. */
+    public @Nullable String failure() {
+        Subscriber current = subscriber;
+        return current != null && current.state() == State.FAILED
+                ? "the subscription " + current.getSubscriptionNameString() + " has ended: "
+                        + NestedExceptionUtils.getMostSpecificCause(current.failureCause())
+                                .getMessage()
+                : null;
+    }
+
+    public boolean isDisconnected(Duration ttl) {
+        return probe.isDisconnected(ttl);
+    }
+
+    /** Whether the stopped subscriber still has acknowledgements to send. */
+    public boolean isFlushing() {
+        Subscriber current = subscriber;
+        return current != null && current.state() == State.STOPPING;
+    }
+}

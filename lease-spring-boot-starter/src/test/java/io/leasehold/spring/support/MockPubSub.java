@@ -1,0 +1,91 @@
+package io.leasehold.spring.support;
+
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+
+import com.google.cloud.pubsub.v1.Subscriber;
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import com.google.protobuf.ByteString;
+import com.google.pubsub.v1.ProjectSubscriptionName;
+import com.google.pubsub.v1.PubsubMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/** A template that delivers messages on the test's thread. The tests in {@code src/proof} use Google's client instead. */
+@NullMarked
+public final class MockPubSub {
+    public final PubSubTemplate template = mock();
+
+    private final Map<String, Consumer<BasicAcknowledgeablePubsubMessage>> receivers = new ConcurrentHashMap<>();
+    private final Set<String> open = ConcurrentHashMap.newKeySet();
+
+    public MockPubSub() {
+        when(template.subscribe(any(), any())).thenAnswer(call -> {
+            String subscription = call.getArgument(0);
+            Subscriber subscriber = mock();
+            when(subscriber.stopAsync()).thenAnswer(stop -> {
+                open.remove(subscription);
+                return subscriber;
+            });
+            receivers.put(subscription, call.getArgument(1));
+            open.add(subscription);
+            return subscriber;
+        });
+    }
+
+    /** The subscriptions that have a running subscriber. */
+    public Set<String> open() {
+        return Set.copyOf(open);
+    }
+
+    /** Delivers to the latest subscriber, even if it was stopped. Returns the replies, "ack" or "nack", joined by commas. */
+    public String deliver(String subscription, String data) {
+        return deliver(subscription, data, Map.of());
+    }
+
+    public String deliver(String subscription, String data, Map<String, String> attributes) {
+        Delivery delivery = new Delivery(subscription, PubsubMessage.newBuilder()
+                .setMessageId("id-1")
+                .setData(ByteString.copyFromUtf8(data))
+                .putAllAttributes(attributes)
+                .build(), new ArrayList<>());
+        Objects.requireNonNull(receivers.get(subscription), "never subscribed").accept(delivery);
+        return String.join(",", delivery.replies());
+    }
+
+    private record Delivery(String subscription, PubsubMessage message, List<String> replies) implements BasicAcknowledgeablePubsubMessage {
+        @Override
+        public ProjectSubscriptionName getProjectSubscriptionName() {
+            return ProjectSubscriptionName.of("dummy", subscription);
+        }
+
+        @Override
+        public PubsubMessage getPubsubMessage() {
+            return message;
+        }
+
+        @Override
+        public CompletableFuture<Void> ack() {
+            return reply("ack");
+        }
+
+        @Override
+        public CompletableFuture<Void> nack() {
+            return reply("nack");
+        }
+
+        private CompletableFuture<Void> reply(String reply) {
+            replies.add(reply);
+            return CompletableFuture.completedFuture(null);
+        }
+    }
+}
