@@ -21,6 +21,11 @@ spring:
       mode: always
   autoconfigure:
     exclude: org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration
+  # Only the role "pubsub" uses Google's client, which would otherwise search for credentials.
+  cloud:
+    gcp:
+      core.enabled: false
+      pubsub.enabled: false
   artemis:
     mode: native
     # At the default of 60 s the broker would keep dealing messages to a replica that is frozen.

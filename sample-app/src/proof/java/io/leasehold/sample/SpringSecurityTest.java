@@ -91,6 +91,8 @@ class SpringSecurityTest {
                 .properties(
                         "spring.config.name=none",
                         "spring.autoconfigure.exclude=" + excluded,
+                        "spring.cloud.gcp.core.enabled=false",
+                        "spring.cloud.gcp.pubsub.enabled=false",
                         "spring.main.banner-mode=off",
                         "spring.main.web-application-type=" + type,
                         "spring.security.user.password=" + PASSWORD,
