@@ -2,11 +2,13 @@ package io.leasehold.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -103,6 +105,21 @@ class ExistingTestsTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasMessageContainingAll("There is no table leaders", "In a test, set lease.store=none"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"delete from ", "truncate table "})
+    void emptiedTablesNameTheProperty(String cleaner) {
+        withDatabase.run(context -> {
+            Counter counter = context.getBean(Counter.class);
+            await().until(() -> context.getBean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
+            jdbc.execute(cleaner + "leaders");
+            jdbc.execute(cleaner + "lease_state");
+
+            assertThatException()
+                    .isThrownBy(counter::count)
+                    .withMessageContaining("If a test has emptied the tables, set lease.store=none");
+        });
     }
 
     @Test
