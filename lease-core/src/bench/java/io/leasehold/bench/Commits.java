@@ -3,10 +3,13 @@ package io.leasehold.bench;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -41,10 +44,14 @@ final class Commits {
             for (int entry = 0; entry < ENTRIES; entry++) {
                 commit.write(entry);
             }
-            Write plain = plain(server, text(ENTRIES * size).getBytes(StandardCharsets.UTF_8));
+            byte[] bytes = text(ENTRIES * size).getBytes(StandardCharsets.UTF_8);
+            Write plain = plain(server, bytes);
             for (int threads : THREADS) {
                 for (int slice = 0; slice <= SLICES; slice++) {
                     tell.accept("plain", perSecond(1, plain));
+                    if (server == Server.NONE) {
+                        tell.accept("replaced", perSecond(1, number -> replace(Path.of(server.address()), bytes)));
+                    }
                     tell.accept("commits", perSecond(threads, commit));
                 }
             }
@@ -76,6 +83,19 @@ final class Commits {
         }
         executor.shutdown();
         return done.get() * 1_000_000_000L / (System.nanoTime() - begun);
+    }
+
+    /** The least that replaces a file atomically and durably. */
+    private static void replace(Path directory, byte[] bytes) throws IOException {
+        Path temporary = directory.resolve("replaced.tmp");
+        try (FileChannel file = FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            file.write(ByteBuffer.wrap(bytes));
+            file.force(true);
+        }
+        Files.move(temporary, directory.resolve("replaced"), StandardCopyOption.ATOMIC_MOVE);
+        try (FileChannel entries = FileChannel.open(directory, StandardOpenOption.READ)) {
+            entries.force(true);
+        }
     }
 
     private static Write plain(Server server, byte[] bytes) throws Exception {

@@ -107,15 +107,23 @@ final class OneProcess {
 
     private void addCommits(Contender contender, String state, int threads, Replica leader) {
         List<Double> plain = new ArrayList<>();
+        List<Double> replaced = new ArrayList<>();
         List<Double> commits = new ArrayList<>();
         for (int slice = 0; slice <= Commits.SLICES; slice++) {
             plain.add((double) leader.await("plain"));
+            if (contender == Contender.FILES_STATE) {
+                replaced.add((double) leader.await("replaced"));
+            }
             commits.add((double) leader.await("commits"));
         }
-        double limit = new Table.Values(plain.subList(1, plain.size())).median();
         Table.Values measured = new Table.Values(commits.subList(1, commits.size()));
-        String beside =
-                Table.number(100 * measured.median() / limit) + " % of " + Table.number(limit) + " plain writes";
+        String beside = share(measured, plain) + " plain writes"
+                + (replaced.isEmpty() ? "" : ", " + share(measured, replaced) + " atomic replacements");
         table.add("Commits a second, " + state + ", threads: " + threads, contender.label, "", measured, beside);
+    }
+
+    private static String share(Table.Values measured, List<Double> baseline) {
+        double limit = new Table.Values(baseline.subList(1, baseline.size())).median();
+        return Table.number(100 * measured.median() / limit) + " % of " + Table.number(limit);
     }
 }

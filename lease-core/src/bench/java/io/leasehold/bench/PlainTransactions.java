@@ -1,15 +1,17 @@
 package io.leasehold.bench;
 
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** JDBC transactions that send the same statements as the starter's: the tag first, and the checkpoint last. */
+/** JDBC transactions that send the same statements as the starter's: the tag first, the check and the checkpoint last. */
 final class PlainTransactions implements Transactions {
     interface Work {
         void run(Connection connection) throws SQLException;
@@ -56,7 +58,9 @@ final class PlainTransactions implements Transactions {
     }
 
     private static void commit(Open open) throws SQLException {
-        Ending ending = open.state == null ? done -> {} : open.state.join(open.connection, open.entries, open.removals);
+        Ending ending = open.state instanceof TransactionalState state
+                ? Objects.requireNonNull(state.checkAndJoin(open.connection, open.entries, open.removals))
+                : done -> {};
         boolean committed = false;
         try {
             open.connection.commit();

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.CombinedCheck;
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.internal.transaction.TransactionFailure;
@@ -12,13 +13,14 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The SQL that tags a transaction, and that locks and writes the state's row within it. */
-final class JdbcTransactions implements ConditionalStateStore.Database {
+final class JdbcTransactions implements ConditionalStateStore.Database, CombinedCheck {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcTransactions.class);
 
     private final JdbcStateStore store;
@@ -61,6 +63,16 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     }
 
     @Override
+    public <T> @Nullable T withCheck(Connection transaction, Supplier<T> join) {
+        try {
+            return table.identity.withCheck(transaction, join);
+        } catch (SQLException e) {
+            LOG.debug("A transaction's connection has failed; its fence will report that", e);
+            return null;
+        }
+    }
+
+    @Override
     public void tag(Connection transaction, StateRecord term) {
         try {
             new TermTag(store.dialect(), name, term).addTo(transaction);
@@ -83,12 +95,15 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
         String select = "select epoch from " + options.stateTable() + " where name = ? and epoch = ? and holder = ?";
         try {
             Dialect dialect = limited(transaction, limit);
+            PendingCheck.Parameters parameters = statement -> {
+                statement.setString(1, name);
+                statement.setLong(2, term.epoch());
+                statement.setString(3, term.holder());
+                dialect.bindIdleLimit(statement, 4, limit);
+            };
             for (String sql : dialect.fences(select)) {
-                try (PreparedStatement statement = transaction.prepareStatement(sql)) {
-                    dialect.bindIdleLimit(statement, 4, limit);
-                    if (finds(statement, term)) {
-                        return true;
-                    }
+                if (finds(transaction, sql, parameters)) {
+                    return true;
                 }
             }
             return false;
@@ -106,12 +121,17 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
         return found != null && found.epoch() > term.epoch();
     }
 
-    private boolean finds(PreparedStatement statement, StateRecord term) throws SQLException {
-        statement.setString(1, name);
-        statement.setLong(2, term.epoch());
-        statement.setString(3, term.holder());
-        try (ResultSet result = statement.executeQuery()) {
-            return result.next();
+    private static boolean finds(Connection transaction, String query, PendingCheck.Parameters parameters)
+            throws SQLException {
+        PendingCheck check = PendingCheck.take();
+        if (check != null) {
+            return check.sendWith(query, parameters);
+        }
+        try (PreparedStatement statement = transaction.prepareStatement(query)) {
+            parameters.bind(statement);
+            try (ResultSet result = statement.executeQuery()) {
+                return result.next();
+            }
         }
     }
 
@@ -119,14 +139,24 @@ final class JdbcTransactions implements ConditionalStateStore.Database {
     public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
         try {
             Dialect dialect = limited(transaction, limit);
-            try (PreparedStatement statement =
-                    transaction.prepareStatement(dialect.updateInTransaction(store.update(true)))) {
+            return updates(transaction, dialect.updateInTransaction(store.update(true)), statement -> {
                 store.bindUpdate(statement, expected, next);
                 dialect.bindIdleLimit(statement, 11, limit);
-                return statement.executeUpdate() == 1;
-            }
+            });
         } catch (SQLException e) {
             throw failure(e, false);
+        }
+    }
+
+    private static boolean updates(Connection transaction, String update, PendingCheck.Parameters parameters)
+            throws SQLException {
+        PendingCheck check = PendingCheck.take();
+        if (check != null) {
+            return check.sendWith(update, parameters);
+        }
+        try (PreparedStatement statement = transaction.prepareStatement(update)) {
+            parameters.bind(statement);
+            return statement.executeUpdate() == 1;
         }
     }
 

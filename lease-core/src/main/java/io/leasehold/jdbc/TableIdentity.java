@@ -1,12 +1,15 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.Precondition;
 import io.leasehold.internal.sql.SqlFailure;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +27,8 @@ final class TableIdentity {
     private final String table;
     private volatile Optional<String> own = Optional.empty();
     private volatile boolean identifiable;
+    /** The last value of {@link #own} that has failed a combined check. */
+    private volatile Optional<String> missed = Optional.empty();
 
     TableIdentity(SessionExecutor sessions, String qualifiedTable) {
         int dot = qualifiedTable.indexOf('.');
@@ -90,6 +95,26 @@ final class TableIdentity {
         return !isOwn(query, other)
                 && own.isPresent()
                 && (other.isEmpty() || read(query, connection).isEmpty() || !hasRow(connection, state));
+    }
+
+    /**
+     * See {@link io.leasehold.internal.sql.CombinedCheck}. A failed check is an error in the server's log, so it isn't
+     * tried again with the same identity. If the identity was only outdated, {@link #leadsElsewhere} reads the new one.
+     */
+    <T> @Nullable T withCheck(Connection transaction, Supplier<T> join) throws SQLException {
+        Optional<String> expected = own;
+        if (expected.isEmpty() || expected.equals(missed)) {
+            return null;
+        }
+        Precondition condition = sessions.dialect().requireIdentity(transaction, qualifiedTable, expected.get());
+        if (condition == null) {
+            return null;
+        }
+        T joined = new PendingCheck(condition).during(join);
+        if (joined == null) {
+            missed = expected;
+        }
+        return joined;
     }
 
     private boolean isOwn(String query, Optional<String> other) throws SQLException {

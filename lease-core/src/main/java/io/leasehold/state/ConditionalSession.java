@@ -1,5 +1,6 @@
 package io.leasehold.state;
 
+import io.leasehold.internal.sql.CombinedCheck;
 import io.leasehold.internal.sql.StateQueries;
 import io.leasehold.store.StateVersion;
 import java.sql.Connection;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * write it. Each write names the version that it replaces, and a refused write is reapplied to the current version, so
  * none is lost.
  */
-final class ConditionalSession implements StateSession, StateQueries {
+final class ConditionalSession implements StateSession, StateQueries, CombinedCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionalSession.class);
     private static final int MAX_TRIES = 4;
 
@@ -217,6 +219,11 @@ final class ConditionalSession implements StateSession, StateQueries {
     public boolean leadsElsewhere(Connection connection) {
         ConditionalStateStore.Database database = store.database();
         return database != null && database.leadsElsewhere(connection);
+    }
+
+    @Override
+    public <T> @Nullable T withCheck(Connection transaction, Supplier<T> join) {
+        return store.database() instanceof CombinedCheck check ? check.withCheck(transaction, join) : null;
     }
 
     @Override

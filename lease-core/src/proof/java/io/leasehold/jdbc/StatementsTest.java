@@ -3,6 +3,7 @@ package io.leasehold.jdbc;
 import static io.leasehold.store.LeaseRecords.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.internal.sql.CombinedCheck;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
@@ -70,6 +71,12 @@ class StatementsTest {
         session.verify();
         commit(database, session, null);
         commit(database, session, before -> Map.of("orders", "1"));
+        try (Connection transaction = recording(Connection.class, database.begin())) {
+            StateSession.Joined joined =
+                    ((CombinedCheck) session).withCheck(transaction, () -> session.join(transaction, LIMIT, null));
+            assertThat(joined != null).isEqualTo(database == TestDatabase.POSTGRESQL);
+            transaction.rollback();
+        }
         states.open(2, "b", "lease");
     }
 
@@ -91,8 +98,11 @@ class StatementsTest {
         return type.cast(Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
                     if (method.getName().matches("prepareStatement|execute.*") && arguments != null) {
-                        statements.add(
-                                arguments[0].toString().replaceAll("\\s+", " ").strip());
+                        statements.add(arguments[0]
+                                .toString()
+                                .replaceAll("\\s+", " ")
+                                .replaceAll("E'[\\d.]+/\\w+/\\d+'", "E'identity'")
+                                .strip());
                     }
                     try {
                         Object result = method.invoke(target, arguments);

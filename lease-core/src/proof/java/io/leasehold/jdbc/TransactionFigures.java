@@ -1,9 +1,8 @@
 package io.leasehold.jdbc;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.leasehold.internal.sql.CombinedCheck;
 import io.leasehold.state.StateSession;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.nio.file.Path;
@@ -20,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Measures transactions per second on a durable PostgreSQL, with and without the fence. Runs only when named. */
@@ -119,10 +119,10 @@ class TransactionFigures {
             }
             StateSession.Joined joined = committed -> committed;
             if (kind != Kind.PLAIN) {
-                assertThat(session.leadsElsewhere(connection)).isFalse();
                 String number = Long.toString(System.nanoTime());
-                joined = session.join(
+                Supplier<StateSession.Joined> join = () -> session.join(
                         connection, Duration.ofSeconds(10), kind == Kind.FENCED ? null : before -> Map.of(key, number));
+                joined = Objects.requireNonNull(((CombinedCheck) session).withCheck(connection, join));
             }
             connection.commit();
             boolean unused = joined.ended(true);

@@ -199,6 +199,15 @@ public abstract class Dialect {
         return tableIdentity();
     }
 
+    /**
+     * Returns the condition that the table has the given {@link #presumedIdentity} on this connection. Returns null if
+     * the database or its driver can't send it together with a statement.
+     */
+    public @Nullable Precondition requireIdentity(Connection transaction, String table, String identity)
+            throws SQLException {
+        return null;
+    }
+
     /** Marks a transaction with a named lock that no session waits for. */
     public void tag(Connection transaction, long key) throws SQLException {}
 

@@ -267,11 +267,20 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public String presumedIdentity() {
-        return """
-                select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), c.oid)
+        return "select " + identityOf("c.oid") + " " + """
                 from pg_class c join pg_namespace n on n.oid = c.relnamespace
                 where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid))
                 """;
+    }
+
+    static String identityOf(String oid) {
+        return "concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), " + oid + ")";
+    }
+
+    @Override
+    public @Nullable Precondition requireIdentity(Connection transaction, String table, String identity)
+            throws SQLException {
+        return usesOwnDriver(transaction) ? new PostgresPrecondition(transaction, table, identity) : null;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.leasehold.internal.state;
 
 import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.sql.CombinedCheck;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.Transactions;
@@ -122,6 +123,17 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
         return isDeferrable(entries, removals)
                 ? new DeferrableWrite(this, transaction).join(entries)
                 : joinWith((limit, change) -> session.join(transaction, limit, change), entries, removals);
+    }
+
+    /**
+     * Does the work of {@link #leadsElsewhere} and {@link #join} in one round trip, if the connection leads to the state.
+     * Returns null if the caller has to use those two methods. The transaction is unchanged then.
+     */
+    public final Transactions.@Nullable Ending checkAndJoin(
+            Connection transaction, Map<String, String> entries, Set<String> removals) {
+        return session instanceof CombinedCheck check
+                ? check.withCheck(transaction, () -> join(transaction, entries, removals))
+                : null;
     }
 
     @Override

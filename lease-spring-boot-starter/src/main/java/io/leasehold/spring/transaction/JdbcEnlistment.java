@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.transaction.TransactionConnection.Handle;
 import io.leasehold.state.Transactions;
 import java.util.Map;
@@ -29,7 +30,11 @@ final class JdbcEnlistment implements Transactions.Enlistment {
      * already asked the connection of another data source.
      */
     boolean leadsElsewhere() {
-        return (jta || connection.belongsTo(state.database())) && connection.test(state::leadsElsewhere);
+        return needsCheck() && connection.test(state::leadsElsewhere);
+    }
+
+    private boolean needsCheck() {
+        return jta || connection.belongsTo(state.database());
     }
 
     @Override
@@ -45,15 +50,35 @@ final class JdbcEnlistment implements Transactions.Enlistment {
         Transactions.Ending written;
         try (Handle handle = connection.open()) {
             written = state.join(handle.connection(), entries, removals);
-            unreported = written;
-            // From here on, the end of the write removes the tag.
-            tagged = false;
-            if (jta) {
-                state.restore(handle.connection());
+            joined(written, handle);
+        }
+        unreported = null;
+        return written;
+    }
+
+    /** Saves the round trip of {@link #leadsElsewhere}. Returns null if that and {@link #join} have to be called instead. */
+    Transactions.@Nullable Ending checkAndJoin(Map<String, String> entries, Set<String> removals) {
+        if (!needsCheck() || !(state instanceof TransactionalState own)) {
+            return null;
+        }
+        Transactions.Ending written;
+        try (Handle handle = connection.open()) {
+            written = own.checkAndJoin(handle.connection(), entries, removals);
+            if (written != null) {
+                joined(written, handle);
             }
         }
         unreported = null;
         return written;
+    }
+
+    private void joined(Transactions.Ending written, Handle handle) {
+        unreported = written;
+        // From here on, the end of the write removes the tag.
+        tagged = false;
+        if (jta) {
+            state.restore(handle.connection());
+        }
     }
 
     void beforeCompletion() {

@@ -70,11 +70,19 @@ final class JoinedCommit {
             // This scope has probably joined the enclosing transaction, which is checked by itself.
             return;
         }
+        boolean waitsForEnclosing = isEnclosed && !changes.isEmpty();
+        if (!waitsForEnclosing && !confirmed && enlistment() instanceof JdbcEnlistment jdbc) {
+            locked = jdbc.checkAndJoin(changes.entries(), changes.removals());
+            if (locked != null) {
+                included = true;
+                return;
+            }
+        }
         Transactions.Enlistment found = confirmedEnlistment();
         if (found == null) {
             fencing.warn(reason());
             state.checkCommit(changes.entries(), changes.removals());
-        } else if (isEnclosed && !changes.isEmpty()) {
+        } else if (waitsForEnclosing) {
             fencing.warn(NotFenced.ENCLOSED);
             state.checkCommit(changes.entries(), changes.removals());
             locked = found.join(Map.of(), Set.of());
