@@ -25,9 +25,10 @@ import java.util.function.ObjLongConsumer;
 
 /** Commits a second of a leader, in turn with plain writes of as many bytes by one thread to the same disk or server. */
 final class Commits {
-    static final int SLICES = 5;
+    static final int SLICES = 9;
     static final int[] THREADS = {1, 64};
     private static final Duration SLICE = Duration.ofMillis(200);
+    private static final int WARM_UP_SLICES = 25;
     private static final int ENTRIES = 10;
 
     private interface Write {
@@ -43,6 +44,9 @@ final class Commits {
             Write commit = number -> leader.commit("entry" + number % ENTRIES, number + value);
             for (int entry = 0; entry < ENTRIES; entry++) {
                 commit.write(entry);
+            }
+            for (int slice = 0; slice < WARM_UP_SLICES; slice++) {
+                long unused = perSecond(1, commit);
             }
             byte[] bytes = text(ENTRIES * size).getBytes(StandardCharsets.UTF_8);
             Write plain = plain(server, bytes);
