@@ -306,12 +306,11 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
         if (found != null) {
             requireTerm(found);
         }
-        return new StateStoreException(
-                "The state at " + store.location()
-                        + " was deleted or set back. Its leader checks it with the next renewal; until then no transaction can"
-                        + " include it. Otherwise the transaction began before the term, or its database has a copy of the state."
-                        + " If a test has emptied the tables, set lease.store=none for it. Never do that in production with"
-                        + " several instances, because each would lead.");
+        return new StateStoreException("The state at " + store.location()
+                + " was deleted or set back. Its leader checks it with the next renewal; until then no transaction can"
+                + " include it. Otherwise the transaction began before the term, or its database has a copy of the state."
+                + " If a test has emptied the tables, set lease.store=none for it. Never do that in production with"
+                + " several instances, because each would lead.");
     }
 
     /** Whether the record is the result of the write, or of later writes that built on it. */

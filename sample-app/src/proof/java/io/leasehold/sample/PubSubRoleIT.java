@@ -35,7 +35,9 @@ class PubSubRoleIT {
     private final List<Process> processes = new ArrayList<>();
     private final int emulatorPort = Ports.reserve();
 
-    private final RestClient http = RestClient.builder().requestFactory(new SimpleClientHttpRequestFactory()).build();
+    private final RestClient http = RestClient.builder()
+            .requestFactory(new SimpleClientHttpRequestFactory())
+            .build();
 
     @TempDir
     Path directory;
@@ -61,7 +63,10 @@ class PubSubRoleIT {
 
         publish(1);
         awaitLog("first", "Received order 1");
-        assertThat(http.get().uri("http://127.0.0.1:" + port + "/actuator/prometheus").retrieve().body(String.class))
+        assertThat(http.get()
+                        .uri("http://127.0.0.1:" + port + "/actuator/prometheus")
+                        .retrieve()
+                        .body(String.class))
                 .contains("lease_renew_unverified{name=\"orders\"} ");
 
         first.destroy();
@@ -88,19 +93,28 @@ class PubSubRoleIT {
 
     private Process java(String name, String jar, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1", "-jar", jar));
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-jar",
+                jar));
         command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(directory.resolve(name).toFile()).start();
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve(name).toFile())
+                .start();
         processes.add(process);
         return process;
     }
 
     private void awaitLog(String name, String text) {
-        await().atMost(LONG).untilAsserted(() -> assertThat(directory.resolve(name)).content().contains(text));
+        await().atMost(LONG)
+                .untilAsserted(
+                        () -> assertThat(directory.resolve(name)).content().contains(text));
     }
 
     private void publish(int number) {
-        String data = Base64.getEncoder().encodeToString(("{\"number\":" + number + "}").getBytes(StandardCharsets.UTF_8));
+        String data =
+                Base64.getEncoder().encodeToString(("{\"number\":" + number + "}").getBytes(StandardCharsets.UTF_8));
         send(HttpMethod.POST, "topics/orders:publish", "{\"messages\": [{\"data\": \"" + data + "\"}]}");
     }
 
@@ -117,7 +131,9 @@ class PubSubRoleIT {
     private static String findEmulator() throws IOException {
         for (String entry : StringUtils.tokenizeToStringArray(System.getenv("PATH"), File.pathSeparator)) {
             Path gcloud = Path.of(entry, "gcloud");
-            Path lib = Files.exists(gcloud) ? gcloud.toRealPath().resolveSibling("../platform/pubsub-emulator/lib") : gcloud;
+            Path lib = Files.exists(gcloud)
+                    ? gcloud.toRealPath().resolveSibling("../platform/pubsub-emulator/lib")
+                    : gcloud;
             if (Files.isDirectory(lib)) {
                 try (DirectoryStream<Path> jars = Files.newDirectoryStream(lib, "*.jar")) {
                     for (Path jar : jars) {

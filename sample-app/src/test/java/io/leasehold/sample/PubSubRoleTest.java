@@ -37,7 +37,8 @@ class PubSubRoleTest {
         try (ConfigurableApplicationContext first = start(ofFirst)) {
             verify(ofFirst, timeout(TIMEOUT_MS)).subscribe(eq("orders"), any());
             try (ConfigurableApplicationContext second = start(ofSecond)) {
-                assertThat(scrape(first)).contains("lease_role{name=\"orders\"} 1.0", "lease_renew_unverified{name=\"orders\"} 0.0");
+                assertThat(scrape(first))
+                        .contains("lease_role{name=\"orders\"} 1.0", "lease_renew_unverified{name=\"orders\"} 0.0");
                 assertThat(scrape(second)).contains("lease_role{name=\"orders\"} 0.0");
                 assertThat(directory.resolve("orders/term-1.json")).exists();
                 assertThat(first.getBeanNamesForType(DataSource.class)).isEmpty();
@@ -52,12 +53,14 @@ class PubSubRoleTest {
 
     @Test
     void theSampleHasNoSpringIntegration() {
-        assertThat(ClassUtils.isPresent("org.springframework.integration.endpoint.AbstractEndpoint", null)).isFalse();
+        assertThat(ClassUtils.isPresent("org.springframework.integration.endpoint.AbstractEndpoint", null))
+                .isFalse();
     }
 
     private ConfigurableApplicationContext start(PubSubTemplate template) {
         return SampleApplication.pubSub()
-                .initializers((GenericApplicationContext context) -> context.registerBean(PubSubTemplate.class, () -> template))
+                .initializers((GenericApplicationContext context) ->
+                        context.registerBean(PubSubTemplate.class, () -> template))
                 .run(
                         "--server.port=0",
                         // The profile "proof" puts Spring Security on the class path.
@@ -72,6 +75,11 @@ class PubSubRoleTest {
 
     private static String scrape(ConfigurableApplicationContext instance) {
         String port = instance.getEnvironment().getRequiredProperty("local.server.port");
-        return String.valueOf(RestClient.create().get().uri("http://127.0.0.1:" + port + "/actuator/prometheus").headers(headers -> headers.setBasicAuth("user", "secret")).retrieve().body(String.class));
+        return String.valueOf(RestClient.create()
+                .get()
+                .uri("http://127.0.0.1:" + port + "/actuator/prometheus")
+                .headers(headers -> headers.setBasicAuth("user", "secret"))
+                .retrieve()
+                .body(String.class));
     }
 }

@@ -54,9 +54,11 @@ final class RecordMapper {
             .enable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
             .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
-            .withCoercionConfig(LogicalType.Textual, text -> text.setCoercion(CoercionInputShape.Integer, CoercionAction.Fail)
-                    .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
-                    .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
+            .withCoercionConfig(
+                    LogicalType.Textual,
+                    text -> text.setCoercion(CoercionInputShape.Integer, CoercionAction.Fail)
+                            .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
+                            .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
             .defaultLeniency(false)
             .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
             .disable(EnumFeature.READ_ENUMS_USING_TO_STRING, EnumFeature.WRITE_ENUMS_USING_TO_STRING)
@@ -117,7 +119,8 @@ final class RecordMapper {
     }
 
     private static MismatchException mismatch(JacksonException failure, Set<String> known) {
-        String field = failure.getPath().isEmpty() ? null : failure.getPath().get(0).getPropertyName();
+        String field =
+                failure.getPath().isEmpty() ? null : failure.getPath().get(0).getPropertyName();
         String where = field != null && known.contains(field) ? " in the field '" + field + "'" : "";
         return new MismatchException(failure.getClass().getSimpleName() + where);
     }
@@ -127,7 +130,8 @@ final class RecordMapper {
         DeserializationConfig config = mapper.deserializationConfig();
         ClassIntrospector classes = config.classIntrospectorInstance().forOperation(config);
         Set<String> names = new HashSet<>();
-        for (BeanPropertyDefinition field : classes.introspectForDeserialization(type, classes.introspectClassAnnotations(type))
+        for (BeanPropertyDefinition field : classes.introspectForDeserialization(
+                        type, classes.introspectClassAnnotations(type))
                 .findProperties()) {
             if (field.hasConstructorParameter()) {
                 names.add(field.getName());

@@ -33,7 +33,8 @@ public final class Values {
     /** Checks the type even if there is no text, so that a job fails before it does work that it can't commit. */
     @SuppressWarnings("unchecked") // The cast of long.class would refuse a Long.
     public static <T> Optional<T> read(String key, Optional<String> text, Class<T> type) {
-        Function<String, ?> parser = PARSERS.get(MethodType.methodType(type).wrap().returnType());
+        Function<String, ?> parser =
+                PARSERS.get(MethodType.methodType(type).wrap().returnType());
         if (parser == null) {
             RecordMapper mapper = mapperFor(key, type);
             parser = json -> mapper.read(json, type);
@@ -55,8 +56,9 @@ public final class Values {
         try {
             return mapperFor(key, type).write(value);
         } catch (RecordMapper.MismatchException e) {
-            throw new IllegalArgumentException(describe(key, type) + " wasn't committed, because it wouldn't read back: "
-                    + e.getMessage() + ". Give each field a concrete type that Jackson can write and read");
+            throw new IllegalArgumentException(
+                    describe(key, type) + " wasn't committed, because it wouldn't read back: " + e.getMessage()
+                            + ". Give each field a concrete type that Jackson can write and read");
         }
     }
 

@@ -33,7 +33,8 @@ final class PubSubEndpoint extends InboundEndpoint {
         super(endpoint);
         this.group = group;
         this.templates = context;
-        this.subscription = new Subscription(group.name(), group::followedLease, context, () -> SubscriptionProbe.factoriesOf(templates));
+        this.subscription = new Subscription(
+                group.name(), group::followedLease, context, () -> SubscriptionProbe.factoriesOf(templates));
         PubSubInboundChannelAdapter adapter = (PubSubInboundChannelAdapter) endpoint;
         HealthTrackerRegistry existing = adapter.healthCheckEnabled()
                 ? context.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()

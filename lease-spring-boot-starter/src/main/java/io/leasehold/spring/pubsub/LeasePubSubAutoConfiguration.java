@@ -32,8 +32,9 @@ final class LeasePubSubAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean(name = "leasePubSubListeners")
     ListenerSource leasePubSubListeners(ListableBeanFactory beans) {
-        Collection<PubSubListenerContainer> containers =
-                beans.getBeansOfType(PubSubListenerContainer.class, false, false).values();
+        Collection<PubSubListenerContainer> containers = beans.getBeansOfType(
+                        PubSubListenerContainer.class, false, false)
+                .values();
         return () -> containers.stream().map(PubSubListenerContainer::listener);
     }
 }

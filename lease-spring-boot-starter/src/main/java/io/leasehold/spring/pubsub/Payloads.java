@@ -39,11 +39,15 @@ record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter
     /** Spring Cloud GCP's own JSON converter needs another major version of Jackson on Spring Boot 3.5. */
     private static <T> Payloads<T> json(Class<T> type, BeanFactory beans) {
         try {
-            ObjectReader reader = beans.getBeanProvider(JsonMapper.class).getIfUnique(JsonMapper::new).readerFor(type);
-            return new Payloads<>(type, message -> reader.readValue(message.getData().toByteArray()));
+            ObjectReader reader = beans.getBeanProvider(JsonMapper.class)
+                    .getIfUnique(JsonMapper::new)
+                    .readerFor(type);
+            return new Payloads<>(
+                    type, message -> reader.readValue(message.getData().toByteArray()));
         } catch (LinkageError e) {
             throw new LeaseConfigurationException(
-                    "Pub/Sub messages can't be read as " + type.getName() + ", because Jackson 3 can't be loaded: " + e + ".",
+                    "Pub/Sub messages can't be read as " + type.getName() + ", because Jackson 3 can't be loaded: " + e
+                            + ".",
                     "Define a PubSubMessageConverter bean, such as JacksonPubSubMessageConverter, or use Spring Boot 3.5.13 or later.");
         }
     }
@@ -60,6 +64,7 @@ record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter
         } catch (RuntimeException e) {
             problem = Causes.rootType(e);
         }
-        throw new PubSubMessageConversionException("The message can't be converted to " + type.getName() + ": " + problem);
+        throw new PubSubMessageConversionException(
+                "The message can't be converted to " + type.getName() + ": " + problem);
     }
 }

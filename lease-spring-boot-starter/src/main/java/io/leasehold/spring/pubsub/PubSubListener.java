@@ -41,13 +41,23 @@ final class PubSubListener extends ListenerContainer implements LeaderContainer 
 
     private @Nullable Subscriber subscriber;
 
-    PubSubListener(String name, SmartLifecycle container, PubSubTemplate template, String subscriptionName, ThrowingConsumer<PubsubMessage> handler, ApplicationContext context) {
+    PubSubListener(
+            String name,
+            SmartLifecycle container,
+            PubSubTemplate template,
+            String subscriptionName,
+            ThrowingConsumer<PubsubMessage> handler,
+            ApplicationContext context) {
         super(name, container);
         this.template = template;
         this.subscriptionName = subscriptionName;
         this.handler = handler;
         this.context = context;
-        this.subscription = new Subscription(name, this::lease, context, () -> Stream.ofNullable(template.getSubscriberFactory()).toList());
+        this.subscription = new Subscription(
+                name,
+                this::lease,
+                context,
+                () -> Stream.ofNullable(template.getSubscriberFactory()).toList());
     }
 
     boolean followsLease() {
@@ -79,9 +89,13 @@ final class PubSubListener extends ListenerContainer implements LeaderContainer 
     }
 
     private void requireLease() {
-        if (!followsLease && Binder.get(context.getEnvironment()).bind("lease.enabled", Boolean.class).orElse(true)) {
+        if (!followsLease
+                && Binder.get(context.getEnvironment())
+                        .bind("lease.enabled", Boolean.class)
+                        .orElse(true)) {
             throw new LeaseConfigurationException(
-                    "The PubSubListenerContainer '" + name() + "' follows no lease, so it would receive messages on every instance.",
+                    "The PubSubListenerContainer '" + name()
+                            + "' follows no lease, so it would receive messages on every instance.",
                     "Declare it with @Bean in the application context that has the lease, and let the starter start it. A lease with"
                             + " partitions has no leader: add one without partitions under lease.leases.");
         }
@@ -107,7 +121,8 @@ final class PubSubListener extends ListenerContainer implements LeaderContainer 
     }
 
     private void awaitAcknowledgements() {
-        Acknowledgements.awaitSent(name(), this::awaitQuiet, subscription::isFlushing, subscription::finishedPrefetched);
+        Acknowledgements.awaitSent(
+                name(), this::awaitQuiet, subscription::isFlushing, subscription::finishedPrefetched);
     }
 
     @Override
@@ -161,7 +176,11 @@ final class PubSubListener extends ListenerContainer implements LeaderContainer 
             return true;
         } catch (Throwable failure) {
             refuseIfTermEnded(failure);
-            LOG.warn("Listener {} failed to handle the message {}, so Pub/Sub delivers it again", name(), message.getMessageId(), failure);
+            LOG.warn(
+                    "Listener {} failed to handle the message {}, so Pub/Sub delivers it again",
+                    name(),
+                    message.getMessageId(),
+                    failure);
             return false;
         } finally {
             leave();

@@ -51,7 +51,8 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      * @param type the class of the payload
      * @param handler does a message's work before it returns
      */
-    public <T> PubSubListenerContainer(PubSubTemplate template, String subscription, Class<T> type, ThrowingConsumer<? super T> handler) {
+    public <T> PubSubListenerContainer(
+            PubSubTemplate template, String subscription, Class<T> type, ThrowingConsumer<? super T> handler) {
         Assert.notNull(template, "The template must not be null");
         Assert.hasText(subscription, "The subscription must have a name");
         Assert.notNull(type, "The type must not be null");
@@ -71,7 +72,8 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      * @param subscription the short or the full name of an existing subscription
      * @param handler does a message's work before it returns
      */
-    public PubSubListenerContainer(PubSubTemplate template, String subscription, ThrowingConsumer<? super PubsubMessage> handler) {
+    public PubSubListenerContainer(
+            PubSubTemplate template, String subscription, ThrowingConsumer<? super PubsubMessage> handler) {
         this(template, subscription, PubsubMessage.class, handler);
     }
 
@@ -122,7 +124,8 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
         PubSubListener current = listener;
         if (current == null) {
             throw new LeaseConfigurationException(
-                    "The PubSubListenerContainer of the subscription '" + subscription + "' wasn't created by Spring, so it can't follow a lease.",
+                    "The PubSubListenerContainer of the subscription '" + subscription
+                            + "' wasn't created by Spring, so it can't follow a lease.",
                     "Return it from a @Bean method.");
         }
         return current;

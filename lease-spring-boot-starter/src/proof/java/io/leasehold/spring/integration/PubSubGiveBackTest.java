@@ -45,7 +45,14 @@ class PubSubGiveBackTest {
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
 
     @ParameterizedTest
-    @CsvSource({"CONTAINER, false", "CONTAINER, true", "ROLE, false", "SERVICE_ACTIVATOR, true", "BINDING_NAME, false", "RECIPE, false"})
+    @CsvSource({
+        "CONTAINER, false",
+        "CONTAINER, true",
+        "ROLE, false",
+        "SERVICE_ACTIVATOR, true",
+        "BINDING_NAME, false",
+        "RECIPE, false"
+    })
     void underADeadLetterPolicyOnlyAFirstDeliveryIsGivenBack(PubSubSetUp setUp, boolean shutdown) {
         giveBackOnce(setUp);
         try (MessagingInstance second = receiveTheRest(setUp)) {

@@ -39,7 +39,14 @@ class PubSubOutageTest {
     PubSubOutageTest() throws IOException {}
 
     @ParameterizedTest
-    @CsvSource({"container, false", "container, true", "adapter, false", "adapter, true", "poller, false", "binding, false"})
+    @CsvSource({
+        "container, false",
+        "container, true",
+        "adapter, false",
+        "adapter, true",
+        "poller, false",
+        "binding, false"
+    })
     void theStandbyTakesOverIfOnlyTheLeaderLosesTheServer(String source, boolean silently) throws IOException {
         try (MessagingInstance leader = start(source, proxy.port());
                 MessagingInstance standby = start(source, server.port())) {

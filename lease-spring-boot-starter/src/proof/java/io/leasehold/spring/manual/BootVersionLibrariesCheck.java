@@ -105,12 +105,18 @@ class BootVersionLibrariesCheck {
     void aPubSubContainerReadsJsonOrNamesTheRemedy() {
         record Order(long number) {}
         standby.withPropertyValues("lease.listeners=")
-                .withBean(PubSubListenerContainer.class, () -> new PubSubListenerContainer(mock(), "orders", Order.class, order -> {}))
+                .withBean(
+                        PubSubListenerContainer.class,
+                        () -> new PubSubListenerContainer(mock(), "orders", Order.class, order -> {}))
                 .run(context -> {
                     if (BOOT_3) {
-                        assertThat(context).getFailure().hasMessageContainingAll("PubSubMessageConverter", "Spring Boot 3.5.13");
+                        assertThat(context)
+                                .getFailure()
+                                .hasMessageContainingAll("PubSubMessageConverter", "Spring Boot 3.5.13");
                     } else {
-                        assertThat(context.getBean(PubSubListenerContainer.class).isAutoStartup()).isFalse();
+                        assertThat(context.getBean(PubSubListenerContainer.class)
+                                        .isAutoStartup())
+                                .isFalse();
                     }
                 });
     }

@@ -27,7 +27,8 @@ class ContainerOnFakeCheck extends ListenerContract {
     @Test
     @EnabledIfSystemProperty(named = "leasehold.without-integration", matches = "true")
     void springIntegrationIsAbsent() {
-        assertThat(ClassUtils.isPresent("org.springframework.integration.endpoint.AbstractEndpoint", null)).isFalse();
+        assertThat(ClassUtils.isPresent("org.springframework.integration.endpoint.AbstractEndpoint", null))
+                .isFalse();
     }
 
     @ParameterizedTest

@@ -1,6 +1,5 @@
 package io.leasehold.spring.pubsub;
 
-
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.spring.support.BootModules;
 import io.leasehold.spring.support.ListenerTechnology;
@@ -39,8 +38,11 @@ abstract class ContainerTechnology implements ListenerTechnology {
     public void addListener(GenericApplicationContext context, Consumer<String> handler) {
         String destination = context.getEnvironment().getRequiredProperty("destination");
         PubSubClient.connect(context, "127.0.0.1:" + portOf(destination));
-        context.registerBean("orders", PubSubListenerContainer.class,
-                () -> new PubSubListenerContainer(context.getBean(PubSubTemplate.class), destination, String.class, handler::accept));
+        context.registerBean(
+                "orders",
+                PubSubListenerContainer.class,
+                () -> new PubSubListenerContainer(
+                        context.getBean(PubSubTemplate.class), destination, String.class, handler::accept));
     }
 
     @Override

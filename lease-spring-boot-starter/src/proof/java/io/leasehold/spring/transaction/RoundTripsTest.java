@@ -173,7 +173,8 @@ class RoundTripsTest {
         withOptions("", leader -> {
             leader.store(1, () -> {});
 
-            assertThat(leader.jdbc().queryForObject("select o.xmin = s.xmin from orders o, lease_state s", Boolean.class))
+            assertThat(leader.jdbc()
+                            .queryForObject("select o.xmin = s.xmin from orders o, lease_state s", Boolean.class))
                     .isTrue();
         });
     }

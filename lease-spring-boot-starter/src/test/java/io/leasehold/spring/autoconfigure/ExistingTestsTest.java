@@ -112,7 +112,8 @@ class ExistingTestsTest {
     void emptiedTablesNameTheProperty(String cleaner) {
         withDatabase.run(context -> {
             Counter counter = context.getBean(Counter.class);
-            await().until(() -> context.getBean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
+            await().until(() ->
+                    context.getBean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
             jdbc.execute(cleaner + "leaders");
             jdbc.execute(cleaner + "lease_state");
 
@@ -176,7 +177,8 @@ class ExistingTestsTest {
                 .isThrownBy(() -> new SpringApplicationBuilder(configuration)
                         .web(WebApplicationType.NONE)
                         .properties(properties)
-                        .initializers((GenericApplicationContext context) -> context.registerBeanDefinition("job", user))
+                        .initializers(
+                                (GenericApplicationContext context) -> context.registerBeanDefinition("job", user))
                         .run());
     }
 

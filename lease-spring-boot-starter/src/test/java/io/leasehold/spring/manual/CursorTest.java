@@ -24,14 +24,16 @@ class CursorTest {
     @Test
     void eachRunContinuesAtTheCursor() {
         Export export = cursor -> new Cursor(cursor.time().plusSeconds(1), cursor.id() + 1);
-        Applications.with().withPropertyValues("lease.name=orders", "lease.store=none").run(context -> {
-            await().until(context.getBean(LeaderLease.class)::isHeld);
-            LeaderState state = context.getBean(LeaderState.class);
+        Applications.with()
+                .withPropertyValues("lease.name=orders", "lease.store=none")
+                .run(context -> {
+                    await().until(context.getBean(LeaderLease.class)::isHeld);
+                    LeaderState state = context.getBean(LeaderState.class);
 
-            run(state, export);
-            run(state, export);
+                    run(state, export);
+                    run(state, export);
 
-            assertThat(state.get("cursor")).contains("{\"time\":\"1970-01-01T00:00:02Z\",\"id\":2}");
-        });
+                    assertThat(state.get("cursor")).contains("{\"time\":\"1970-01-01T00:00:02Z\",\"id\":2}");
+                });
     }
 }

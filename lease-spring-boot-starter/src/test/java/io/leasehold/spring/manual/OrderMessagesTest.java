@@ -63,18 +63,21 @@ class OrderMessagesTest {
         instance.withBean(PubSubTemplate.class, () -> pubSub.template).run(leader -> {
             await().until(() -> pubSub.open().contains("orders"));
             assertThat(pubSub.deliver("orders", TEA)).isEqualTo("ack");
-            instance.withBean(PubSubTemplate.class, () -> ofSuccessor.template).withInitializer(later::applyTo).run(successor -> {
-                // The leader's own clock doesn't move, so only the fence can stop its transaction.
-                leader.getBean(Table.class).beforeCommit(() -> {
-                    later.advanceUntil(Duration.ofHours(1), successor.getBean(LeaderLease.class)::isHeld);
-                    await().until(() -> ofSuccessor.open().contains("orders"));
-                });
-                String milk = "{\"number\": 2, \"text\": \"milk\"}";
+            instance.withBean(PubSubTemplate.class, () -> ofSuccessor.template)
+                    .withInitializer(later::applyTo)
+                    .run(successor -> {
+                        // The leader's own clock doesn't move, so only the fence can stop its transaction.
+                        leader.getBean(Table.class).beforeCommit(() -> {
+                            later.advanceUntil(Duration.ofHours(1), successor.getBean(LeaderLease.class)::isHeld);
+                            await().until(() -> ofSuccessor.open().contains("orders"));
+                        });
+                        String milk = "{\"number\": 2, \"text\": \"milk\"}";
 
-                assertThat(pubSub.deliver("orders", milk)).isEqualTo("nack");
-                assertThat(Applications.column(successor, "select text from orders", String.class)).containsExactly("tea");
-                assertThat(ofSuccessor.deliver("orders", milk)).isEqualTo("ack");
-            });
+                        assertThat(pubSub.deliver("orders", milk)).isEqualTo("nack");
+                        assertThat(Applications.column(successor, "select text from orders", String.class))
+                                .containsExactly("tea");
+                        assertThat(ofSuccessor.deliver("orders", milk)).isEqualTo("ack");
+                    });
         });
     }
 
@@ -82,14 +85,20 @@ class OrderMessagesTest {
     void aContainerNamesItsLeaseAndTakesTheRawMessage(@TempDir Path directory) {
         List<String> booked = new CopyOnWriteArrayList<>();
         Applications.with()
-                .withPropertyValues("lease.file.path=" + directory, "lease.leases.payments=", "lease.leases.orders.listeners=orders")
+                .withPropertyValues(
+                        "lease.file.path=" + directory,
+                        "lease.leases.payments=",
+                        "lease.leases.orders.listeners=orders")
                 .withBean(PubSubTemplate.class, () -> pubSub.template)
                 .withBean(OrderStore.class, () -> order -> {})
-                .withBean(PaymentMessages.Payments.class, () -> (id, currency, amount) -> booked.add(id + " " + currency + " " + amount))
+                .withBean(
+                        PaymentMessages.Payments.class,
+                        () -> (id, currency, amount) -> booked.add(id + " " + currency + " " + amount))
                 .withUserConfiguration(OrderMessages.class, PaymentMessages.class)
                 .run(context -> {
                     await().until(() -> pubSub.open().size() == 2);
-                    assertThat(pubSub.deliver("payments", "12", Map.of("currency", "CHF"))).isEqualTo("ack");
+                    assertThat(pubSub.deliver("payments", "12", Map.of("currency", "CHF")))
+                            .isEqualTo("ack");
                     assertThat(booked).containsExactly("id-1 CHF 12");
 
                     context.getBeanProvider(LeaderLease.class).stream()
@@ -115,7 +124,9 @@ class OrderMessagesTest {
         @Override
         @Transactional
         public void save(Order order) {
-            jdbc.sql("insert into orders values (?, ?)").params(order.number(), order.text()).update();
+            jdbc.sql("insert into orders values (?, ?)")
+                    .params(order.number(), order.text())
+                    .update();
             beforeCommit.run();
         }
     }

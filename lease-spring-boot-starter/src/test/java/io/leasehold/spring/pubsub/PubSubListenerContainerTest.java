@@ -50,7 +50,8 @@ class PubSubListenerContainerTest {
     @Test
     void aRecordIsReadAsJsonWithoutAConverterBean() {
         asLeader(with(Order.class, handled::add), context -> {
-            assertThat(pubSub.deliver("orders", "{\"itemName\": \"thé\", \"addedLater\": 1}")).isEqualTo("ack");
+            assertThat(pubSub.deliver("orders", "{\"itemName\": \"thé\", \"addedLater\": 1}"))
+                    .isEqualTo("ack");
             assertThat(handled).containsExactly(new Order("thé"));
         });
     }
@@ -65,10 +66,13 @@ class PubSubListenerContainerTest {
 
     @Test
     void theApplicationsMapperReadsTheJson() {
-        asLeader(with(Order.class, handled::add).withBean(JsonMapper.class, PubSubListenerContainerTest::snakeCase), context -> {
-            assertThat(pubSub.deliver("orders", "{\"item_name\": \"tea\"}")).isEqualTo("ack");
-            assertThat(handled).containsExactly(new Order("tea"));
-        });
+        asLeader(
+                with(Order.class, handled::add).withBean(JsonMapper.class, PubSubListenerContainerTest::snakeCase),
+                context -> {
+                    assertThat(pubSub.deliver("orders", "{\"item_name\": \"tea\"}"))
+                            .isEqualTo("ack");
+                    assertThat(handled).containsExactly(new Order("tea"));
+                });
     }
 
     @Test
@@ -84,7 +88,15 @@ class PubSubListenerContainerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"confidential", "", "null", "[\"confidential\"]", "{\"itemName\": \"confidential\"", "{} confidential"})
+    @ValueSource(
+            strings = {
+                "confidential",
+                "",
+                "null",
+                "[\"confidential\"]",
+                "{\"itemName\": \"confidential\"",
+                "{} confidential"
+            })
     void aMessageThatCannotBeConvertedIsNackedAndNotQuoted(String data, CapturedOutput output) {
         asLeader(with(Order.class, handled::add), context -> {
             assertThat(pubSub.deliver("orders", data)).isEqualTo("nack");
@@ -92,7 +104,9 @@ class PubSubListenerContainerTest {
 
             assertThat(handled).containsExactly(new Order("tea"));
             assertThat(output)
-                    .contains("Listener listener failed to handle the message id-1", "can't be converted to " + Order.class.getName())
+                    .contains(
+                            "Listener listener failed to handle the message id-1",
+                            "can't be converted to " + Order.class.getName())
                     .doesNotContain("confidential");
         });
     }
@@ -113,7 +127,8 @@ class PubSubListenerContainerTest {
             assertThat(pubSub.deliver("orders", "milk")).isEqualTo("ack");
 
             assertThat(output).contains("failed to handle the message id-1", "out of tea");
-            assertThat(context.getBean(LeaderLifecycle.class).listeners().inFlight()).isZero();
+            assertThat(context.getBean(LeaderLifecycle.class).listeners().inFlight())
+                    .isZero();
             assertThat(context.getBean(LeaderLease.class).requireEpoch()).isOne();
         });
     }
@@ -143,8 +158,12 @@ class PubSubListenerContainerTest {
     @Test
     void aLeaseWithPartitionsDoesNotCountAsAChoice() {
         asLeader(
-                with(String.class, handled::add).withPropertyValues("lease.leases.orders=", "lease.leases.feeds.partitions=2"),
-                context -> assertThat(context.getBean(LeaderLifecycle.class).listeners().running()).containsExactly("listener"));
+                with(String.class, handled::add)
+                        .withPropertyValues("lease.leases.orders=", "lease.leases.feeds.partitions=2"),
+                context -> assertThat(context.getBean(LeaderLifecycle.class)
+                                .listeners()
+                                .running())
+                        .containsExactly("listener"));
     }
 
     @Test
@@ -190,16 +209,23 @@ class PubSubListenerContainerTest {
 
     @Test
     void anInstanceThatIsNoCandidateStartsWithoutSubscribing() {
-        with(String.class, handled::add).withPropertyValues("lease.candidate=false").run(context -> {
-            assertThat(context.getBean(LeaderLifecycle.class).listeners().stopped()).containsExactly("listener");
-            assertThat(pubSub.open()).isEmpty();
-        });
+        with(String.class, handled::add)
+                .withPropertyValues("lease.candidate=false")
+                .run(context -> {
+                    assertThat(context.getBean(LeaderLifecycle.class)
+                                    .listeners()
+                                    .stopped())
+                            .containsExactly("listener");
+                    assertThat(pubSub.open()).isEmpty();
+                });
     }
 
     @Test
     void aTestsBareMockOfTheTemplateIsEnough() {
         PubSubTemplate bare = mock();
-        starter.withBean(PubSubListenerContainer.class, () -> new PubSubListenerContainer(bare, "orders", Order.class, handled::add))
+        starter.withBean(
+                        PubSubListenerContainer.class,
+                        () -> new PubSubListenerContainer(bare, "orders", Order.class, handled::add))
                 .run(context -> {
                     LeaderLifecycle lifecycle = context.getBean(LeaderLifecycle.class);
                     await().until(() -> !lifecycle.listeners().running().isEmpty());
@@ -208,7 +234,10 @@ class PubSubListenerContainerTest {
     }
 
     private <T> ApplicationContextRunner with(Class<T> type, ThrowingConsumer<? super T> handler) {
-        return starter.withBean("listener", PubSubListenerContainer.class, () -> new PubSubListenerContainer(pubSub.template, "orders", type, handler));
+        return starter.withBean(
+                "listener",
+                PubSubListenerContainer.class,
+                () -> new PubSubListenerContainer(pubSub.template, "orders", type, handler));
     }
 
     private void asLeader(ApplicationContextRunner application, Consumer<ApplicationContext> test) {
@@ -230,6 +259,8 @@ class PubSubListenerContainerTest {
     }
 
     private static JsonMapper snakeCase() {
-        return JsonMapper.builder().propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE).build();
+        return JsonMapper.builder()
+                .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+                .build();
     }
 }

@@ -53,16 +53,20 @@ public final class MockPubSub {
     }
 
     public String deliver(String subscription, String data, Map<String, String> attributes) {
-        Delivery delivery = new Delivery(subscription, PubsubMessage.newBuilder()
-                .setMessageId("id-1")
-                .setData(ByteString.copyFromUtf8(data))
-                .putAllAttributes(attributes)
-                .build(), new ArrayList<>());
+        Delivery delivery = new Delivery(
+                subscription,
+                PubsubMessage.newBuilder()
+                        .setMessageId("id-1")
+                        .setData(ByteString.copyFromUtf8(data))
+                        .putAllAttributes(attributes)
+                        .build(),
+                new ArrayList<>());
         Objects.requireNonNull(receivers.get(subscription), "never subscribed").accept(delivery);
         return String.join(",", delivery.replies());
     }
 
-    private record Delivery(String subscription, PubsubMessage message, List<String> replies) implements BasicAcknowledgeablePubsubMessage {
+    private record Delivery(String subscription, PubsubMessage message, List<String> replies)
+            implements BasicAcknowledgeablePubsubMessage {
         @Override
         public ProjectSubscriptionName getProjectSubscriptionName() {
             return ProjectSubscriptionName.of("dummy", subscription);

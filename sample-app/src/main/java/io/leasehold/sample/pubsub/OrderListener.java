@@ -21,7 +21,8 @@ class OrderListener {
 
     @Bean
     PubSubListenerContainer orders(PubSubTemplate template) {
-        return new PubSubListenerContainer(template, "orders", Order.class, order -> LOG.info("Received order {}", order.number()));
+        return new PubSubListenerContainer(
+                template, "orders", Order.class, order -> LOG.info("Received order {}", order.number()));
     }
 
     /** The emulator needs no credentials. Without this bean, Google's client would search for some, also on the network. */

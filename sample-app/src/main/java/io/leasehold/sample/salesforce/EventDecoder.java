@@ -82,7 +82,8 @@ final class EventDecoder {
 
     private @Nullable String json(Event event, Schema schema) {
         try {
-            BinaryDecoder payload = DecoderFactory.get().binaryDecoder(event.payload().toByteArray(), null);
+            BinaryDecoder payload =
+                    DecoderFactory.get().binaryDecoder(event.payload().toByteArray(), null);
             Object value = new GenericDatumReader<>(schema).read(null, payload);
             if (!payload.isEnd()) {
                 throw new IOException("The payload is longer than its schema allows");

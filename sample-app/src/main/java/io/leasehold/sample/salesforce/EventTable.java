@@ -17,7 +17,8 @@ final class EventTable {
     private static final Logger LOG = LoggerFactory.getLogger(EventTable.class);
 
     /** Not in salesforce.sql: even if the column exists, PostgreSQL would lock the table, and require its owner. */
-    private static final String ADD_COLUMN = "alter table salesforce_events add column if not exists payload_json varchar";
+    private static final String ADD_COLUMN =
+            "alter table salesforce_events add column if not exists payload_json varchar";
 
     private final JdbcTemplate jdbc;
     private final JdbcTemplate timed;
@@ -78,7 +79,8 @@ final class EventTable {
             }
         } catch (DataIntegrityViolationException e) {
             // Without the cause, whose message can quote the row.
-            throw new DataIntegrityViolationException("salesforce_events refuses the event with the replay id " + replayId
+            throw new DataIntegrityViolationException("salesforce_events refuses the event with the replay id "
+                    + replayId
                     + (e.getCause() instanceof SQLException sql ? ", with the SQL state " + sql.getSQLState() : ""));
         }
     }

@@ -126,7 +126,8 @@ final class PubSubApi {
         @Override
         public String parse(InputStream message) {
             try {
-                return ResponseReader.bytes(UnknownFieldSet.parseFrom(message), 1).toStringUtf8();
+                return ResponseReader.bytes(UnknownFieldSet.parseFrom(message), 1)
+                        .toStringUtf8();
             } catch (IOException e) {
                 throw malformed(e);
             }

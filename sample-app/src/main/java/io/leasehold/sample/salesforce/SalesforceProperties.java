@@ -34,7 +34,8 @@ record SalesforceProperties(
         @DefaultValue("10s") Duration timeout,
         boolean plaintext) {
 
-    private static final String SAFE_FOR_SECRETS = "(https://[a-zA-Z0-9.-]+|http://(127\\.0\\.0\\.1|localhost))(:\\d+)?/?";
+    private static final String SAFE_FOR_SECRETS =
+            "(https://[a-zA-Z0-9.-]+|http://(127\\.0\\.0\\.1|localhost))(:\\d+)?/?";
 
     SalesforceProperties {
         require("endpoint", endpoint);

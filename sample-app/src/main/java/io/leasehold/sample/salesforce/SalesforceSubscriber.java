@@ -147,8 +147,7 @@ class SalesforceSubscriber implements LeaderStream {
         }
     }
 
-    private void commit(Reading reading, Channel channel, List<Event> events, boolean withJson)
-            throws StatusException {
+    private void commit(Reading reading, Channel channel, List<Event> events, boolean withJson) throws StatusException {
         // Raised first, because the next reading can begin before this one has seen its failure.
         int before = suspects.getAndAccumulate(events.size(), Math::max);
         // Before the transaction, because it may call GetSchema.

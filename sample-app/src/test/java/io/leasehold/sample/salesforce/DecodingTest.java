@@ -88,7 +88,8 @@ class DecodingTest extends SubscriberFixture {
                 .asString(UTF_8)
                 .isEqualTo(CONTENT);
         assertThat(salesforce.starts()).hasSize(1);
-        assertThat(output).contains("replay id " + position(1) + " is stored without JSON", "schema invalid are stored");
+        assertThat(output)
+                .contains("replay id " + position(1) + " is stored without JSON", "schema invalid are stored");
     }
 
     @Test

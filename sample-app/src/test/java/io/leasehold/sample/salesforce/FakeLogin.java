@@ -37,7 +37,8 @@ final class FakeLogin implements AutoCloseable {
 
     FakeLogin() {
         try {
-            server = HttpServer.create(new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0), 0);
+            server =
+                    HttpServer.create(new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0), 0);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -89,9 +90,13 @@ final class FakeLogin implements AutoCloseable {
         if (!faults.isEmpty()) {
             faults.remove().handle(exchange);
         } else if (!(exchange.getRequestMethod() + " " + exchange.getRequestURI()).equals("POST /services/oauth2/token")
-                || !"application/x-www-form-urlencoded".equals(exchange.getRequestHeaders().getFirst("Content-Type"))
+                || !"application/x-www-form-urlencoded"
+                        .equals(exchange.getRequestHeaders().getFirst("Content-Type"))
                 || !form.contains("grant_type=client_credentials")) {
-            send(exchange, 400, "{\"error\":\"unsupported_grant_type\",\"error_description\":\"grant type not supported\"}");
+            send(
+                    exchange,
+                    400,
+                    "{\"error\":\"unsupported_grant_type\",\"error_description\":\"grant type not supported\"}");
         } else if (!form.containsAll(List.of("client_id=consumer-key", "client_secret=" + SECRET))) {
             send(exchange, 400, "{\"error\":\"invalid_client\",\"error_description\":\"invalid client credentials\"}");
         } else {

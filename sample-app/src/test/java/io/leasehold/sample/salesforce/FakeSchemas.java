@@ -40,7 +40,8 @@ final class FakeSchemas implements ServerCallHandler<DynamicMessage, DynamicMess
     static byte[] encode(String schemaText, String avroJson) {
         try {
             Schema schema = new Schema.Parser().parse(schemaText);
-            Object value = new GenericDatumReader<>(schema).read(null, DecoderFactory.get().jsonDecoder(schema, avroJson));
+            Object value = new GenericDatumReader<>(schema)
+                    .read(null, DecoderFactory.get().jsonDecoder(schema, avroJson));
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             new GenericDatumWriter<>(schema).write(value, EncoderFactory.get().directBinaryEncoder(bytes, null));
             return bytes.toByteArray();
@@ -64,7 +65,8 @@ final class FakeSchemas implements ServerCallHandler<DynamicMessage, DynamicMess
     }
 
     @Override
-    public ServerCall.Listener<DynamicMessage> startCall(ServerCall<DynamicMessage, DynamicMessage> call, Metadata headers) {
+    public ServerCall.Listener<DynamicMessage> startCall(
+            ServerCall<DynamicMessage, DynamicMessage> call, Metadata headers) {
         call.request(1);
         return new ServerCall.Listener<>() {
             @Override

@@ -147,7 +147,8 @@ class TokenTest extends SubscriberFixture {
         properties.put("salesforce.client-secret", "wrong");
 
         assertThatThrownBy(new Login(bind())::newSession)
-                .hasMessageContainingAll("400", "invalid_client: invalid client credentials", "salesforce.client-secret");
+                .hasMessageContainingAll(
+                        "400", "invalid_client: invalid client credentials", "salesforce.client-secret");
     }
 
     @ParameterizedTest
@@ -216,7 +217,9 @@ class TokenTest extends SubscriberFixture {
     void withoutCredentialsBothKindsAreNamed() {
         properties.keySet().removeIf(name -> name.contains("client") || name.contains("token"));
 
-        assertThatThrownBy(this::bind).rootCause().hasMessageContainingAll("client-id", "client-secret", "access-token");
+        assertThatThrownBy(this::bind)
+                .rootCause()
+                .hasMessageContainingAll("client-id", "client-secret", "access-token");
     }
 
     @Test

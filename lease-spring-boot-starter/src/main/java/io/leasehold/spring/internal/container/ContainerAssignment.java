@@ -35,7 +35,8 @@ final class ContainerAssignment {
         this.context = context;
         List<ListenerContainer> all = new ArrayList<>();
         sources.forEach(source -> source.containers().forEach(all::add));
-        leaderContainers = all.stream().filter(LeaderContainer.class::isInstance).toList();
+        leaderContainers =
+                all.stream().filter(LeaderContainer.class::isInstance).toList();
         Streams streams = context.getBeanProvider(Streams.class).getIfAvailable();
         for (ManagedLease lease : leases) {
             for (ListenerContainer stream :

@@ -50,7 +50,11 @@ public final class Subscription {
     private volatile @Nullable Subscriber subscriber;
 
     /** @param factories those that may have created the subscriber, for the {@link SubscriptionProbe} */
-    public Subscription(String listener, Supplier<LeaderLease> lease, ApplicationContext context, Supplier<List<SubscriberFactory>> factories) {
+    public Subscription(
+            String listener,
+            Supplier<LeaderLease> lease,
+            ApplicationContext context,
+            Supplier<List<SubscriberFactory>> factories) {
         this.listener = listener;
         this.lease = lease;
         this.runtime = LeaseRuntime.of(context);

@@ -37,7 +37,9 @@ class SchemaPrivilegesTest {
                     partitions.held().get(1).state().commit("last", "8");
                 });
 
-        assertThat(site.owner().queryForList("select entries from lease_state", String.class).toString())
+        assertThat(site.owner()
+                        .queryForList("select entries from lease_state", String.class)
+                        .toString())
                 .contains("\"7\"", "\"8\"");
     }
 
@@ -47,14 +49,17 @@ class SchemaPrivilegesTest {
         Site site = Site.on(database);
 
         site.owner().execute("alter table lease drop column terms");
-        site.application().run(context -> assertThat(context)
-                .getFailure()
-                .hasMessageContainingAll("lease.jdbc.initialize-schema is always", "migrate-1-to-2-<database>.sql"));
+        site.application()
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll(
+                                "lease.jdbc.initialize-schema is always", "migrate-1-to-2-<database>.sql"));
 
         site.owner().execute("drop table lease");
-        site.application().run(context -> assertThat(context)
-                .getFailure()
-                .hasMessageContainingAll("lease.jdbc.initialize-schema is always", "schema-<database>.sql"));
+        site.application()
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll("lease.jdbc.initialize-schema is always", "schema-<database>.sql"));
     }
 
     @ParameterizedTest
