@@ -27,8 +27,8 @@ import org.springframework.util.function.ThrowingConsumer;
  * {@code lease.enabled=false}, it runs on every instance, as other listener containers do.
  *
  * <p>A message is acknowledged after the handler has returned. It is nacked if its conversion or the handler fails, or if this
- * instance doesn't lead. The handler's transactions are fenced. A hand-over waits for the running messages, and leaves the
- * prefetched ones to the next leader.
+ * instance doesn't lead. The handler's transactions are fenced if the lease's state is in their database. A hand-over
+ * waits for the running messages, and leaves the prefetched ones to the next leader.
  *
  * <p>The container doesn't guarantee order or a single delivery: Google's client calls the handler on several threads, and Pub/Sub
  * can deliver a message again. Thread-safe.
