@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.internal.StarterSwitch;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -22,7 +23,7 @@ final class BootVersionCheck implements ApplicationContextInitializer<Configurab
     }
 
     static void check(String version, Environment environment) {
-        if (TOO_OLD.matcher(version).matches() && OnEnabled.isEnabled(environment)) {
+        if (TOO_OLD.matcher(version).matches() && StarterSwitch.isOn(environment)) {
             throw new LeaseConfigurationException(
                     "Leasehold needs Spring Boot 3.5 or later, and this application runs on " + version + ".",
                     "Upgrade Spring Boot, or remove the starter and use lease-core, which needs no Spring.");

@@ -6,6 +6,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.LeaseStores;
+import io.leasehold.spring.internal.StarterSwitch;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
@@ -62,7 +63,7 @@ final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBe
                     "Add @LeaseTest to the test class, or mock the bean. lease.store=none has no effect in a slice.",
                     cause);
         }
-        if (!OnEnabled.isEnabled(environment)) {
+        if (!StarterSwitch.isOn(environment)) {
             return new FailureAnalysis(
                     need + "lease.enabled is false, so there is no lease.",
                     "Remove lease.enabled=false. In a test or a local run, set lease.store=none instead. Never do that"

@@ -1,23 +1,18 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.internal.StarterSwitch;
 import io.leasehold.store.LeaseConfigurationException;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
-import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** Matches unless {@code lease.enabled} binds to false. A value that isn't a boolean fails the start. */
 final class OnEnabled extends SpringBootCondition {
 
-    static boolean isEnabled(Environment environment) {
-        return Binder.get(environment).bind("lease.enabled", Boolean.class).orElse(true);
-    }
-
     @Override
     public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-        boolean enabled = isEnabled(context.getEnvironment());
+        boolean enabled = StarterSwitch.isOn(context.getEnvironment());
         // A disabled starter has no bean that could run the check, so the application would start its work.
         if (!enabled && StoreCheck.isRequested(context.getEnvironment())) {
             throw new LeaseConfigurationException(

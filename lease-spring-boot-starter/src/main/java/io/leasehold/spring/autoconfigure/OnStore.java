@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.internal.StarterSwitch;
 import java.util.stream.Stream;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
@@ -16,7 +17,7 @@ final class OnStore extends SpringBootCondition {
     public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
         Store store = metadata.getAnnotations().get(ConditionalOnStore.class).getEnum("value", Store.class);
         Binder binder = Binder.get(context.getEnvironment());
-        boolean named = OnEnabled.isEnabled(context.getEnvironment())
+        boolean named = StarterSwitch.isOn(context.getEnvironment())
                 && Stream.of("lease.store", "lease.state.store")
                         .anyMatch(property -> binder.bind(property, Store.class).orElse(null) == store);
         return new ConditionOutcome(

@@ -10,6 +10,7 @@ import io.leasehold.spring.internal.Acknowledgements;
 import io.leasehold.spring.internal.LeaderContainer;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.StarterSwitch;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.concurrent.Future;
@@ -17,7 +18,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.util.function.ThrowingConsumer;
@@ -89,10 +89,7 @@ final class PubSubListener extends ListenerContainer implements LeaderContainer 
     }
 
     private void requireLease() {
-        if (!followsLease
-                && Binder.get(context.getEnvironment())
-                        .bind("lease.enabled", Boolean.class)
-                        .orElse(true)) {
+        if (!followsLease && StarterSwitch.isOn(context.getEnvironment())) {
             throw new LeaseConfigurationException(
                     "The PubSubListenerContainer '" + name()
                             + "' follows no lease, so it would receive messages on every instance.",

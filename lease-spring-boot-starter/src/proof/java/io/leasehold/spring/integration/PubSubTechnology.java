@@ -2,18 +2,12 @@ package io.leasehold.spring.integration;
 
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
-import io.leasehold.faults.FaultProxy;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.support.BootModules;
-import io.leasehold.spring.support.ListenerTechnology;
+import io.leasehold.spring.support.EmulatorTechnology;
 import io.leasehold.spring.support.PubSubClient;
-import io.leasehold.spring.support.PubSubEmulator;
-import java.io.IOException;
-import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -21,34 +15,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.annotation.ServiceActivator;
 
-/** Google's Pub/Sub emulator, and the README's listener. An outage cuts the applications' connections. */
+/** Google's Pub/Sub emulator, and the manual's adapter. */
 @NullMarked
-final class PubSubTechnology implements ListenerTechnology {
-    private @Nullable PubSubEmulator emulator;
-    private @Nullable FaultProxy network;
-
-    @Override
-    public void startBroker() throws IOException {
-        if (network == null) {
-            emulator = new PubSubEmulator();
-            network = new FaultProxy(emulator.port());
-        }
-        network.up();
-    }
-
-    @Override
-    public void stopBroker() {
-        Objects.requireNonNull(network).down();
-    }
-
-    @Override
-    public void close() throws IOException {
-        if (network != null) {
-            network.close();
-            emulator().close();
-        }
-    }
-
+final class PubSubTechnology extends EmulatorTechnology {
     @Override
     public boolean keepsMessages() {
         return true;
@@ -65,9 +34,8 @@ final class PubSubTechnology implements ListenerTechnology {
 
     @Override
     public void addListener(GenericApplicationContext context, Consumer<String> handler) {
-        emulator().create(context.getEnvironment().getRequiredProperty("destination"));
         PubSubClient.connect(
-                context, "127.0.0.1:" + Objects.requireNonNull(network).port());
+                context, "127.0.0.1:" + portOf(context.getEnvironment().getRequiredProperty("destination")));
         context.registerBean(Adapter.class);
         context.registerBean(Orders.class, () -> new Orders(handler));
     }
@@ -75,15 +43,6 @@ final class PubSubTechnology implements ListenerTechnology {
     @Override
     public SmartLifecycle container(ApplicationContext context) {
         return context.getBean("orders", SmartLifecycle.class);
-    }
-
-    @Override
-    public void publish(String destination, String text) {
-        emulator().publish(destination, List.of(text));
-    }
-
-    PubSubEmulator emulator() {
-        return Objects.requireNonNull(emulator);
     }
 
     static class Adapter {

@@ -2,14 +2,9 @@ package io.leasehold.spring.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.faults.FaultProxy;
+import io.leasehold.spring.support.EmulatorTechnology;
 import io.leasehold.spring.support.ListenerContract;
-import io.leasehold.spring.support.PubSubEmulator;
-import java.io.IOException;
-import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -34,45 +29,5 @@ class ContainerOnEmulatorCheck extends ListenerContract {
         assertThat(output).contains("max-outstanding-element-count is 1000");
     }
 
-    private static final class Emulated extends ContainerTechnology {
-        private @Nullable PubSubEmulator emulator;
-        private @Nullable FaultProxy network;
-
-        PubSubEmulator emulator() {
-            return Objects.requireNonNull(emulator);
-        }
-
-        @Override
-        int portOf(String destination) {
-            emulator().create(destination);
-            return Objects.requireNonNull(network).port();
-        }
-
-        @Override
-        public void publish(String destination, String text) {
-            emulator().publish(destination, List.of(text));
-        }
-
-        @Override
-        public void startBroker() throws IOException {
-            if (network == null) {
-                emulator = new PubSubEmulator();
-                network = new FaultProxy(emulator.port());
-            }
-            network.up();
-        }
-
-        @Override
-        public void stopBroker() {
-            Objects.requireNonNull(network).down();
-        }
-
-        @Override
-        public void close() throws IOException {
-            if (network != null) {
-                network.close();
-                emulator().close();
-            }
-        }
-    }
+    private static final class Emulated extends EmulatorTechnology implements ContainerTechnology {}
 }

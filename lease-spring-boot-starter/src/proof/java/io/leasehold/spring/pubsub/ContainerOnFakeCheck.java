@@ -38,7 +38,7 @@ class ContainerOnFakeCheck extends ListenerContract {
     }
 
     /** A fake has one subscription, so each destination gets its own. */
-    private static final class Fakes extends ContainerTechnology {
+    private static final class Fakes implements ContainerTechnology {
         private record Fake(PubSubServer server, FaultProxy network) {}
 
         private final Map<String, Fake> fakes = new HashMap<>();
@@ -60,7 +60,7 @@ class ContainerOnFakeCheck extends ListenerContract {
         }
 
         @Override
-        int portOf(String destination) {
+        public int portOf(String destination) {
             return fakeOf(destination).network().port();
         }
 

@@ -15,17 +15,17 @@ import org.springframework.context.support.GenericApplicationContext;
  * classes named {@code *Check} in this package without Spring Integration.
  */
 @NullMarked
-abstract class ContainerTechnology implements ListenerTechnology {
+interface ContainerTechnology extends ListenerTechnology {
     /** Creates the subscription if it doesn't exist, and returns the port at which an application reaches it. */
-    abstract int portOf(String destination);
+    int portOf(String destination);
 
     @Override
-    public boolean keepsMessages() {
+    default boolean keepsMessages() {
         return true;
     }
 
     @Override
-    public String[] properties() {
+    default String[] properties() {
         return new String[] {
             BootModules.only(),
             "lease.listeners=",
@@ -35,7 +35,7 @@ abstract class ContainerTechnology implements ListenerTechnology {
     }
 
     @Override
-    public void addListener(GenericApplicationContext context, Consumer<String> handler) {
+    default void addListener(GenericApplicationContext context, Consumer<String> handler) {
         String destination = context.getEnvironment().getRequiredProperty("destination");
         PubSubClient.connect(context, "127.0.0.1:" + portOf(destination));
         context.registerBean(
@@ -46,7 +46,7 @@ abstract class ContainerTechnology implements ListenerTechnology {
     }
 
     @Override
-    public SmartLifecycle container(ApplicationContext context) {
+    default SmartLifecycle container(ApplicationContext context) {
         return context.getBean(PubSubListenerContainer.class);
     }
 }
