@@ -42,14 +42,14 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
     private volatile @Nullable PubSubListener listener;
 
     /**
-     * Creates a container whose handler takes the payload. The template's message converter converts it. If that is the default
-     * converter, which knows only text and bytes, other types are read as JSON.
+     * Creates a container whose handler takes the payload, as converted by the template's message converter. The default
+     * converter supports only text and bytes, so the container reads other types as JSON.
      *
      * @param <T> the type of the payload
      * @param template connects to Pub/Sub
      * @param subscription the short or the full name of an existing subscription
      * @param type the class of the payload
-     * @param handler does a message's work before it returns
+     * @param handler handles one message, and must finish that work before it returns
      */
     public <T> PubSubListenerContainer(
             PubSubTemplate template, String subscription, Class<T> type, ThrowingConsumer<? super T> handler) {
@@ -70,7 +70,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      *
      * @param template connects to Pub/Sub
      * @param subscription the short or the full name of an existing subscription
-     * @param handler does a message's work before it returns
+     * @param handler handles one message, and must finish that work before it returns
      */
     public PubSubListenerContainer(
             PubSubTemplate template, String subscription, ThrowingConsumer<? super PubsubMessage> handler) {
