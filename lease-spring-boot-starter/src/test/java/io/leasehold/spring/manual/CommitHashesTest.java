@@ -26,15 +26,14 @@ class CommitHashesTest {
     }
 
     @Test
-    void onlyTheUpgradePagesAndTheChangelogShowACommitHash() {
+    void onlyTheUpgradePageAndTheChangelogShowACommitHash() {
         assertThat(Manual.pages().stream()
                         .filter(page -> showsHash(page.text()))
                         .map(Page::path))
                 .isNotEmpty()
                 .isSubsetOf(
                         Manual.ROOT.resolve(".github/CHANGELOG.md"),
-                        Manual.ROOT.resolve("lease-core/docs/upgrading.md"),
-                        Manual.ROOT.resolve("lease-spring-boot-starter/docs/upgrading.md"));
+                        Manual.ROOT.resolve("lease-core/docs/upgrading.md"));
     }
 
     private static boolean showsHash(String markdown) {
