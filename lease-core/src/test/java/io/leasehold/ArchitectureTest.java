@@ -131,8 +131,6 @@ class ArchitectureTest {
     static final ArchRule CORE_KNOWS_NO_BACK_END = noClasses()
             .that()
             .resideInAnyPackage(CORE, STORE, STATE, "io.leasehold.internal..")
-            .and()
-            .doNotHaveSimpleName("WarmUp")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(BACK_ENDS)

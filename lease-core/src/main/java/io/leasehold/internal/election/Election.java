@@ -338,10 +338,6 @@ public final class Election {
         return candidate;
     }
 
-    LeaseFactory leaseFactory() {
-        return leases;
-    }
-
     boolean listenersAreIdle() {
         return listeners.areIdle();
     }

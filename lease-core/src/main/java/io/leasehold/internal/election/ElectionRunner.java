@@ -182,9 +182,6 @@ public final class ElectionRunner {
             watch.openIfDue();
             long delayNs = stepElection();
             if (election.phase() != Phase.CLOSED) {
-                if (delayNs > 0) {
-                    scheduler.warmUp(election.leaseFactory());
-                }
                 return delayNs;
             }
         }

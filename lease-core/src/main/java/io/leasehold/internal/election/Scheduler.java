@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,6 @@ public final class Scheduler {
     private final LeaseClock clock;
     private final ThreadFactory timers;
     private final Executor workers;
-    private final AtomicBoolean warm = new AtomicBoolean();
     private volatile List<ElectionRunner> runners = List.of();
     private volatile @Nullable Thread timer;
     private volatile boolean parked;
@@ -118,12 +116,5 @@ public final class Scheduler {
             timer = null;
         }
         return timer != null;
-    }
-
-    /** Starts the warm-up in the background, once. */
-    void warmUp(LeaseFactory leases) {
-        if (warm.compareAndSet(false, true)) {
-            workers.execute(() -> WarmUp.run(leases));
-        }
     }
 }

@@ -8,30 +8,14 @@ import io.leasehold.Internals;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.ManualClock;
-import io.leasehold.file.LogCapture;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.state.StateStore;
-import io.leasehold.store.LeaseRecord;
-import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.junit.jupiter.api.Test;
 
-class WarmUpTest {
-    @Test
-    void aTermCommitsAndReleasesWithoutLogging() throws Exception {
-        LeaseStore store = MemoryStores.lease();
-        StateStore states = MemoryStores.state();
-        try (LogCapture log = new LogCapture(LeaderLease.class)) {
-            WarmUp.lead(store, states, Internals.LEASES);
-            assertThat(log.loggers()).isEmpty();
-        }
-        assertThat(states.snapshot()).isNotEmpty();
-        assertThat(store.read().record()).extracting(LeaseRecord::released).isEqualTo(true);
-    }
-
+class FirstClaimTest {
     @Test
     void theRealStoreSeesOnlyTheClaimAtStartup() {
         List<String> calls = new CopyOnWriteArrayList<>();
