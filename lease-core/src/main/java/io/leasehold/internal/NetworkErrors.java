@@ -9,15 +9,11 @@ import javax.net.ssl.SSLException;
  * data.
  */
 public final class NetworkErrors {
-    /** Causes can form a cycle. */
-    private static final int DEEPEST = 16;
-
     private NetworkErrors() {}
 
     /** Appends the network error among the causes to the message, unless that already names it. */
     public static String addTo(String message, Throwable failure) {
-        Throwable cause = failure;
-        for (int depth = 0; cause != null && depth < DEEPEST; depth++, cause = cause.getCause()) {
+        for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof UnknownHostException) {
                 // Its message can be just the host name.
                 return message.contains("UnknownHostException: ") ? message : message + " (" + cause + ")";

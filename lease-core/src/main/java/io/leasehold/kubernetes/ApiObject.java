@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.client.dsl.MixedOperation;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
@@ -298,10 +299,7 @@ final class ApiObject<T extends HasMetadata> {
     }
 
     private static String rootOf(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
+        Throwable root = Causes.root(failure);
         // The message of an unknown host is just its name.
         return root.getClass().getSimpleName() + (root.getMessage() == null ? "" : ": " + root.getMessage());
     }

@@ -16,6 +16,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.connection.ServerDescription;
 import com.mongodb.connection.ServerType;
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.internal.Causes;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,7 +26,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +41,6 @@ final class MongoCalls {
     private static final int NOT_WRITABLE_PRIMARY = 10107;
     private static final int DUPLICATE_KEY = 11000;
     private static final int DATABASE_DIFFERS_IN_CASE = 13297;
-    private static final int MAX_CAUSES = 8;
 
     /** A call with an unknown outcome. Its message is safe to log. */
     static class Failure extends RuntimeException {
@@ -160,7 +159,7 @@ final class MongoCalls {
 
     /** Whether the exception or one of its causes is a server error with this code. */
     static boolean hasCode(Throwable thrown, int code) {
-        return causes(thrown).anyMatch(cause -> {
+        return Causes.of(thrown).stream().anyMatch(cause -> {
             if (cause instanceof MongoBulkWriteException bulk) {
                 return bulk.getWriteConcernError() == null
                         && bulk.getWriteErrors().stream().anyMatch(error -> error.getCode() == code);
@@ -171,14 +170,10 @@ final class MongoCalls {
 
     /** The exception and its causes, without the server's messages. */
     static String describeAll(Throwable thrown) {
-        String causes = causes(thrown).map(MongoCalls::describe).collect(Collectors.joining("; caused by "));
+        String causes = Causes.of(thrown).stream().map(MongoCalls::describe).collect(Collectors.joining("; caused by "));
         return hasCode(thrown, NOT_WRITABLE_PRIMARY)
                 ? causes + ". If this lasts, name all members in the connection string, without directConnection=true"
                 : causes;
-    }
-
-    private static Stream<Throwable> causes(Throwable thrown) {
-        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
     }
 
     private static String describe(Throwable thrown) {

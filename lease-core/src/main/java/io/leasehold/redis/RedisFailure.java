@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.refusal.Refusals;
 import io.lettuce.core.RedisCommandTimeoutException;
 import java.time.Duration;
@@ -34,7 +35,7 @@ final class RedisFailure extends Exception {
             return new RedisFailure("no answer came within " + timeout, cause);
         }
         StringBuilder found = new StringBuilder();
-        for (Throwable at = cause; at != null; at = at.getCause()) {
+        for (Throwable at : Causes.of(cause)) {
             String message =
                     Objects.requireNonNullElse(at.getMessage(), at.getClass().getSimpleName());
             if (found.indexOf(message) < 0) {
@@ -48,7 +49,7 @@ final class RedisFailure extends Exception {
     /** Like {@link #describe}, for a failure to connect. Adds the likely causes of a timeout to the message. */
     static RedisFailure describeConnecting(Throwable failure, Duration timeout) {
         RedisFailure described = describe(failure, timeout);
-        for (Throwable at = failure; at != null; at = at.getCause()) {
+        for (Throwable at : Causes.of(failure)) {
             // The timeout exceptions of the JDK, Lettuce and Netty have no common type.
             if (at.getClass().getSimpleName().endsWith("TimeoutException")) {
                 return new RedisFailure(

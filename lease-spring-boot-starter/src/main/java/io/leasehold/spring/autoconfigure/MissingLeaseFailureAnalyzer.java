@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.Causes;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
@@ -75,7 +76,7 @@ final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBe
 
     private static String consumer(Throwable failure) {
         String consumer = "The application";
-        for (Throwable each = failure; each != null; each = each.getCause()) {
+        for (Throwable each : Causes.of(failure)) {
             if (each instanceof BeanCreationException creation && creation.getBeanName() != null) {
                 consumer = "The bean '" + creation.getBeanName() + "'";
             }

@@ -1,7 +1,7 @@
 package io.leasehold.spring.endpoint;
 
+import io.leasehold.internal.Causes;
 import io.leasehold.spring.endpoint.EndpointRoutes.Route;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.core.io.buffer.DataBufferLimitException;
 import org.springframework.core.io.buffer.DataBufferUtils;
@@ -85,12 +85,12 @@ final class ReactiveRequestFilter implements WebFilter {
     }
 
     private static boolean exceedsCodecs(Throwable failure) {
-        return NestedExceptionUtils.getMostSpecificCause(failure) instanceof DataBufferLimitException;
+        return Causes.root(failure) instanceof DataBufferLimitException;
     }
 
     private static Throwable tooLargeForCodecs(Throwable failure) {
         return RefusedRequestException.tooLarge("The body is too large for WebFlux: "
-                + NestedExceptionUtils.getMostSpecificCause(failure).getMessage()
+                + Causes.root(failure).getMessage()
                 + ". Post fewer entries, or raise spring.http.codecs.max-in-memory-size");
     }
 

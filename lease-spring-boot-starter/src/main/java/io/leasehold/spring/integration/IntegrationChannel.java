@@ -1,11 +1,9 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.state.StateFenceException;
-import java.util.Collections;
-import java.util.IdentityHashMap;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
@@ -19,8 +17,7 @@ record IntegrationChannel(EndpointGroup group, InboundEndpoint source, MessageCh
 
     /** Returns the cause that shows that this instance doesn't lead, or null if there is none. */
     static @Nullable RuntimeException refusalIn(Throwable failure) {
-        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        for (Throwable cause = failure; cause != null && seen.add(cause); cause = cause.getCause()) {
+        for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof NotHolderException || cause instanceof StateFenceException) {
                 return (RuntimeException) cause;
             }

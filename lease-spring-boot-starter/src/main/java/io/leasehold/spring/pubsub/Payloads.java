@@ -7,7 +7,7 @@ import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConverter;
 import com.google.cloud.spring.pubsub.support.converter.SimplePubSubMessageConverter;
 import com.google.protobuf.ByteString;
 import com.google.pubsub.v1.PubsubMessage;
-import io.leasehold.spring.internal.Causes;
+import io.leasehold.internal.Causes;
 import io.leasehold.store.LeaseConfigurationException;
 import java.nio.ByteBuffer;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.leasehold.spring.sqs;
 import io.awspring.cloud.sqs.listener.TaskExecutorAware;
 import io.awspring.cloud.sqs.listener.errorhandler.AsyncErrorHandler;
 import io.leasehold.NotHolderException;
-import io.leasehold.spring.internal.Causes;
+import io.leasehold.internal.Causes;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.core.task.TaskExecutor;

@@ -1,6 +1,7 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.internal.Causes;
 import io.leasehold.spring.internal.FencingFindings.Finding;
 import io.leasehold.spring.internal.FencingFindings.Result;
 import io.leasehold.state.StateStore;
@@ -16,7 +17,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.PropertyAccessorFactory;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
@@ -156,7 +156,7 @@ final class ManagerCheck {
             obstacle = "the database doesn't answer";
         } catch (ExecutionException e) {
             // The message may contain a URL with a password.
-            Class<?> cause = NestedExceptionUtils.getMostSpecificCause(e).getClass();
+            Class<?> cause = Causes.root(e).getClass();
             obstacle = "the check has failed with " + cause.getSimpleName();
             LOG.debug("Can't tell yet whether transactions are fenced", e);
         } catch (InterruptedException e) {

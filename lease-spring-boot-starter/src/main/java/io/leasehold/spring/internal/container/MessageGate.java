@@ -2,10 +2,10 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.InFlight;
 import io.leasehold.internal.RunningCalls;
 import io.leasehold.spring.internal.Admission;
-import io.leasehold.spring.internal.Causes;
 import io.leasehold.spring.internal.LeaderContext;
 import io.leasehold.spring.internal.Waits;
 import java.time.Duration;

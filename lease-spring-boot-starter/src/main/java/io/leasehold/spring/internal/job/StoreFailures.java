@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.job;
 
 import com.mongodb.MongoException;
 import io.leasehold.Lease;
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.spring.internal.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
@@ -10,7 +11,6 @@ import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.springframework.dao.DataAccessResourceFailureException;
@@ -24,7 +24,6 @@ import org.springframework.util.ClassUtils;
  * may use other databases. Whether the attempt has committed is a question for the record. Used by one thread.
  */
 final class StoreFailures {
-    private static final int MAX_CAUSES = 100;
     private static final boolean HAS_MONGO =
             ClassUtils.isPresent("com.mongodb.client.ClientSession", StoreFailures.class.getClassLoader());
 
@@ -113,9 +112,7 @@ final class StoreFailures {
     }
 
     private static boolean has(Throwable failure, Predicate<Throwable> cause) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
-                .anyMatch(cause);
+        return Causes.of(failure).stream().anyMatch(cause);
     }
 
     /** Follows the job's own callbacks, so a later failure comes from the transaction's connection. Needs spring-tx. */

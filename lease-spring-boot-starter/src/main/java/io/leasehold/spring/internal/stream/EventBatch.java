@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.Causes;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.Causes;
 import io.leasehold.spring.internal.FailureStreak;
 import io.leasehold.spring.internal.FailureStreak.Kind;
 import io.leasehold.spring.internal.LeaseRuntime;

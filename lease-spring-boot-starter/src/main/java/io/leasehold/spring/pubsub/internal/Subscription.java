@@ -6,6 +6,7 @@ import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
+import io.leasehold.internal.Causes;
 import io.leasehold.spring.internal.LeaseRuntime;
 import io.leasehold.spring.internal.ShutdownRenewals;
 import java.time.Duration;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
-import org.springframework.core.NestedExceptionUtils;
 
 /**
  * The rules for a streaming subscription that follows a lease. The listener container and Spring Integration's adapter share them.
@@ -148,7 +148,7 @@ public final class Subscription {
         Subscriber current = subscriber;
         return current != null && current.state() == State.FAILED
                 ? "the subscription " + current.getSubscriptionNameString() + " has ended: "
-                        + NestedExceptionUtils.getMostSpecificCause(current.failureCause())
+                        + Causes.root(current.failureCause())
                                 .getMessage()
                 : null;
     }

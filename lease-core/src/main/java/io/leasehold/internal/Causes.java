@@ -1,0 +1,38 @@
+package io.leasehold.internal;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Searches the causes of an exception. Causes can form a cycle, so no other class loops over them. */
+public final class Causes {
+    private static final int MAX_DEPTH = 100;
+
+    private Causes() {}
+
+    /** The exception itself, and then each of its causes once. */
+    public static List<Throwable> of(Throwable failure) {
+        List<Throwable> chain = new ArrayList<>();
+        Throwable next = failure;
+        while (next != null && !chain.contains(next) && chain.size() < MAX_DEPTH) {
+            chain.add(next);
+            next = next.getCause();
+        }
+        return chain;
+    }
+
+    /** The innermost cause, or the exception itself if it has none. */
+    public static Throwable root(Throwable failure) {
+        List<Throwable> chain = of(failure);
+        return chain.get(chain.size() - 1);
+    }
+
+    /** The class name of the root cause. For logs, because an exception's message may quote an event or a message. */
+    public static String rootType(Throwable failure) {
+        return root(failure).getClass().getName();
+    }
+
+    /** Whether the exception or one of its causes has this type. */
+    public static boolean include(Throwable failure, Class<? extends Throwable> type) {
+        return of(failure).stream().anyMatch(type::isInstance);
+    }
+}
