@@ -1,6 +1,7 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.internal.MemberNames;
+import io.leasehold.internal.Texts;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.internal.sql.Dialect;
@@ -10,12 +11,9 @@ import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
@@ -172,7 +170,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
         try {
             byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
             Map<String, String> entries = Map.copyOf(Json.readEntries(bytes));
-            cached = bytes.length < LARGE_ENTRIES ? null : new Cached(digest(bytes), entries);
+            cached = bytes.length < LARGE_ENTRIES ? null : new Cached(Texts.sha256(bytes), entries);
             return entries;
         } catch (UnreadableException e) {
             throw unreadable("its entries: " + e.getMessage());
@@ -257,7 +255,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
             statement.setString(
                     10,
                     dialect().comparesEntriesByDigest()
-                            ? digest(Json.writeEntries(expected.entries()))
+                            ? Texts.sha256(Json.writeEntries(expected.entries()))
                             : text(expected.entries()));
         }
     }
@@ -274,14 +272,6 @@ public final class JdbcStateStore extends ConditionalStateStore {
         statement.setLong(4, next.sequence());
         statement.setString(5, text(next.entries()));
         statement.setString(6, name);
-    }
-
-    private static String digest(byte[] text) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
     }
 
     private static String text(Map<String, String> entries) {

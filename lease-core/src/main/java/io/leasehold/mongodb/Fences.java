@@ -18,12 +18,10 @@ import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.ReplaceOptions;
+import io.leasehold.internal.Texts;
 import io.leasehold.internal.json.Json;
 import io.leasehold.state.StateRecord;
 import io.leasehold.state.StateStoreException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -257,11 +255,7 @@ final class Fences {
 
     /** Covers the entries too, so that a checkpoint never replaces a state that was changed by hand. */
     private static String hash(StateRecord record) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Json.write(record)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return Texts.sha256(Json.write(record));
     }
 
     /** @param action the privilege that the call needs */

@@ -37,7 +37,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
 
     @Override
     public void check() throws LeaseStoreException {
-        remember(Calls.check(store, key));
+        remember(VersionedCalls.check(store, key));
     }
 
     @Override
@@ -46,7 +46,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
     }
 
     private Seen load() throws LeaseStoreException {
-        return remember(Calls.<@Nullable VersionedValue>run("read the lease at", location, () -> store.read(key)));
+        return remember(VersionedCalls.<@Nullable VersionedValue>run("read the lease at", location, () -> store.read(key)));
     }
 
     private Seen remember(@Nullable VersionedValue value) throws LeaseStoreException {
@@ -82,7 +82,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
             return null;
         }
         byte[] bytes = Json.write(next);
-        String version = Calls.<@Nullable String>run(
+        String version = VersionedCalls.<@Nullable String>run(
                 "write the lease at", location, () -> store.write(key, bytes, basis.version()));
         if (version == null) {
             return null;
@@ -117,7 +117,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
             return List.of();
         }
         List<@Nullable VersionedValue> values =
-                Calls.run("read the leases beside", location, () -> store.readAll(keys));
+                VersionedCalls.run("read the leases beside", location, () -> store.readAll(keys));
         if (values.size() != keys.size()) {
             throw new LeaseStoreException("Can't read the leases beside " + location + ": readAll returned "
                     + values.size() + " values for " + keys.size() + " keys");
@@ -132,7 +132,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
     @Override
     public OptionalInt highestMember() throws LeaseStoreException {
         Optional<List<String>> keys = MemberNames.isFirst(key)
-                ? Calls.run("list the leases beside", location, () -> store.list(MemberNames.prefix(key)))
+                ? VersionedCalls.run("list the leases beside", location, () -> store.list(MemberNames.prefix(key)))
                 : Optional.empty();
         return keys.isEmpty() ? OptionalInt.empty() : OptionalInt.of(MemberNames.highest(key, keys.get().stream()));
     }

@@ -48,7 +48,7 @@ public class VersionedStateStore extends ConditionalStateStore {
     @Override
     public void check() {
         try {
-            remember(Calls.check(store, key));
+            remember(VersionedCalls.check(store, key));
         } catch (LeaseStoreException e) {
             throw failure(e);
         }
@@ -129,7 +129,7 @@ public class VersionedStateStore extends ConditionalStateStore {
 
     private <T extends @Nullable Object> T call(String action, Callable<T> call) {
         try {
-            return Calls.run(action, location(), call);
+            return VersionedCalls.run(action, location(), call);
         } catch (LeaseStoreException e) {
             throw failure(e);
         }

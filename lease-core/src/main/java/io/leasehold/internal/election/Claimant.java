@@ -5,7 +5,7 @@ import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.SurrenderReason;
-import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
@@ -44,7 +44,7 @@ final class Claimant {
     private final CrashMonitor crashes;
     private final Telemetry telemetry;
     private final String name;
-    private final FailureCauses openFailures = new FailureCauses();
+    private final FailureLogThrottle openFailures = new FailureLogThrottle();
 
     private boolean warnedOfUnconfirmed;
 
@@ -219,7 +219,7 @@ final class Claimant {
             openFailures.end();
         }
         String description = Failures.describe(cause);
-        if (openFailures.isNews(description)) {
+        if (openFailures.shouldLog(description)) {
             LOG.warn(
                     "Lease {}: epoch {} can't lead yet, because the state can't be opened; retrying. {}",
                     name,

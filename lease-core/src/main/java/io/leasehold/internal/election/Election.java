@@ -6,7 +6,7 @@ import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
-import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashDetectors;
 import io.leasehold.internal.crash.CrashMonitor;
@@ -57,7 +57,7 @@ public final class Election {
     private final StoreValidator stores;
     private final Standby standby;
     private final Claimant claimant;
-    private final FailureCauses failures = new FailureCauses();
+    private final FailureLogThrottle failures = new FailureLogThrottle();
 
     private volatile Runnable requestStep = () -> {};
     /** A claim whose state isn't open yet. */
@@ -269,7 +269,7 @@ public final class Election {
     private long storeFailed(Exception failure) {
         long delayNs = candidate.backOffNs(failure);
         String description = Failures.describe(failure);
-        if (failures.isNews(description)) {
+        if (failures.shouldLog(description)) {
             LOG.warn(
                     "Lease {}: can't read or claim the lease; staying on standby and retrying. {}",
                     candidate.leaseName(),

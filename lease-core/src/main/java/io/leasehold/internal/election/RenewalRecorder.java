@@ -5,7 +5,7 @@ import io.leasehold.LeaseObserver.Observed;
 import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
-import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.telemetry.Failures;
@@ -30,7 +30,7 @@ final class RenewalRecorder {
     private final Term term;
     private final @Nullable StateStore states;
     private final Telemetry telemetry;
-    private final FailureCauses failures = new FailureCauses();
+    private final FailureLogThrottle failures = new FailureLogThrottle();
     private Observed observation = Observers.UNOBSERVED;
     private Outcome outcome = Outcome.FAILED;
     private @Nullable Exception failure;
@@ -148,7 +148,7 @@ final class RenewalRecorder {
     /** One warning for each cause in a streak of failures; the rest at debug. */
     private void warn(String what, Exception cause) {
         String description = Failures.describe(cause);
-        if (!failures.isNews(description)) {
+        if (!failures.shouldLog(description)) {
             LOG.debug("Lease {}: epoch {}: {}", term.leaseName(), term.epoch(), what, cause);
             return;
         }

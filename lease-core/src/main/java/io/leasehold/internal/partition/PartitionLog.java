@@ -1,6 +1,6 @@
 package io.leasehold.internal.partition;
 
-import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.partition.member.Setup;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
@@ -23,7 +23,7 @@ final class PartitionLog {
     private final Setup setup;
     private final Logger ownership;
     private final Map<Kind, Set<Integer>> problems = new EnumMap<>(Kind.class);
-    private final FailureCauses stateFailures = new FailureCauses();
+    private final FailureLogThrottle stateFailures = new FailureLogThrottle();
     private Overview overview;
     private List<Integer> seen = List.of();
     private List<Integer> logged = List.of();
@@ -108,7 +108,7 @@ final class PartitionLog {
         String stateFailure = now.stateFailure();
         if (stateFailure == null) {
             stateFailures.end();
-        } else if (stateFailures.isNews(stateFailure)) {
+        } else if (stateFailures.shouldLog(stateFailure)) {
             LOG.error("{}: some partitions can't be taken over. {}", setup.name(), stateFailure);
         }
         overview = now;

@@ -1,6 +1,6 @@
 package io.leasehold.internal.partition;
 
-import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.Workers;
 import io.leasehold.internal.election.HangDetector;
 import io.leasehold.internal.partition.member.MemberLeases;
@@ -33,7 +33,7 @@ public final class Poller {
     private final Runnable closeStores;
     private final PartitionLog log;
     private final HangDetector hangs;
-    private final FailureCauses causes = new FailureCauses();
+    private final FailureLogThrottle causes = new FailureLogThrottle();
     private volatile @Nullable String failure;
     private volatile boolean stopped;
     private int failures;
@@ -116,7 +116,7 @@ public final class Poller {
             return;
         }
         String description = cause instanceof RuntimeException ? String.valueOf(cause.getMessage()) : cause.toString();
-        if (causes.isNews(description)) {
+        if (causes.shouldLog(description)) {
             LOG.warn(
                     "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
                     setup.name(),

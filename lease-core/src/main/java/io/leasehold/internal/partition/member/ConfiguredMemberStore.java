@@ -2,7 +2,7 @@ package io.leasehold.internal.partition.member;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
-import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.partition.Partitions;
 import io.leasehold.partition.Partitions.Stores;
 import io.leasehold.state.StateStore;
@@ -37,7 +37,7 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     private final Consumer<LeaderLease> preparation;
     private final Map<Integer, Stores> members = new ConcurrentHashMap<>();
     private final Queue<LeaseStore> unclosed = new ConcurrentLinkedQueue<>();
-    private final FailureCauses checkFailures = new FailureCauses();
+    private final FailureLogThrottle checkFailures = new FailureLogThrottle();
     private volatile boolean closed;
     private @Nullable Boolean offersRecords;
 
@@ -180,7 +180,7 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
                 offersRecords = checkRecords();
             } catch (LeaseConfigurationException | StateStoreException e) {
                 String description = String.valueOf(e.getMessage());
-                if (checkFailures.isNews(description)) {
+                if (checkFailures.shouldLog(description)) {
                     LOG.warn("{}: the partition records can't be checked; retrying. {}", settings.name(), description);
                 }
                 return false;

@@ -153,15 +153,15 @@ public final class PartitionRunner {
 
     /** The record was opened by another instance, was changed by hand, or can't be written. */
     private void surrendered(OwnedPartition partition, SurrenderReason reason) {
-        boolean isNews = !partition.isEnding();
+        boolean shouldLog = !partition.isEnding();
         if (reason == SurrenderReason.FENCED) {
             partition.revoke();
         }
         partition.stop();
-        if (isNews) {
+        if (shouldLog) {
             LOG.warn("{}: the work stops ({}), and begins again from the stored checkpoints", partition, reason);
         }
-        if (isNews && reason == SurrenderReason.STATE_UNAVAILABLE) {
+        if (shouldLog && reason == SurrenderReason.STATE_UNAVAILABLE) {
             failures.refuse(partition.number(), Kind.COMMITS_FAIL, "The checkpoints can't be written here", "");
         }
         setup.requestPoll().run();

@@ -1,7 +1,7 @@
 package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.internal.BoundedCall;
-import io.leasehold.internal.FailureCauses;
+import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
@@ -31,7 +31,7 @@ final class StartupChecks {
 
     private final Duration timeout;
     private final Executor retries;
-    private final FailureCauses failures = new FailureCauses();
+    private final FailureLogThrottle failures = new FailureLogThrottle();
     private volatile boolean closed;
     private volatile boolean paused;
 
@@ -94,7 +94,7 @@ final class StartupChecks {
 
     private void logNoResult(Throwable cause) {
         String description = Failures.describe(cause);
-        if (!closed && failures.isNews(description)) {
+        if (!closed && failures.shouldLog(description)) {
             LOG.warn(NOT_YET, description, cause);
         } else {
             LOG.debug(NOT_YET, description, cause);

@@ -7,9 +7,9 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** Translates a back end's exceptions into {@link LeaseStoreException}, which means that the outcome is unknown. */
-final class Calls {
+final class VersionedCalls {
 
-    private Calls() {}
+    private VersionedCalls() {}
 
     /** @param action completes "Can't", as in "read the lease at" */
     static <T extends @Nullable Object> T run(String action, String location, Callable<T> call)
@@ -31,7 +31,7 @@ final class Calls {
     /** Checks a key and reads it. Unlike {@link #run}, it lets a misconfiguration fail the start. */
     static @Nullable VersionedValue check(VersionedStore store, String key) throws LeaseStoreException {
         try {
-            return Calls.<@Nullable VersionedValue>run("check", store.location(key), () -> {
+            return VersionedCalls.<@Nullable VersionedValue>run("check", store.location(key), () -> {
                 store.check(key);
                 return store.read(key);
             });

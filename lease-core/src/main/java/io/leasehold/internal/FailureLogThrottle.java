@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * Decides which failures of a streak are logged: the first one with each cause. The very first is often only a timeout,
  * and a later one names the real cause. Thread-safe.
  */
-public final class FailureCauses {
+public final class FailureLogThrottle {
     /** Request ids, ports, epochs and times don't make a new cause. An HTTP status does. */
     private static final Pattern DETAIL =
             Pattern.compile("(?<![\\w+/=-])(?![1-5]\\d\\d(?![\\w+/=-]))[\\w+/=-]*\\d[\\w+/=-]*");
@@ -25,7 +25,7 @@ public final class FailureCauses {
     private long sinceLogged;
 
     /** Adds a failure, and returns whether to log it. */
-    public synchronized boolean isNews(String description) {
+    public synchronized boolean shouldLog(String description) {
         sinceLogged++;
         String cause = DETAIL.matcher(description).replaceAll("#");
         boolean full = causes.size() == REMEMBERED;
