@@ -8,7 +8,7 @@ import io.leasehold.internal.election.ListenerNotifier;
 import io.leasehold.internal.election.Scheduler;
 import io.leasehold.partition.Partitions;
 import io.leasehold.partition.PartitionsAccess;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

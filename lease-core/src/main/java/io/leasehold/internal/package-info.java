@@ -1,4 +1,9 @@
-/** Small tools that all packages share. They know nothing about leases. Not part of the API. */
+/**
+ * The implementation of the lease. Not part of the API.
+ *
+ * <p>{@code election} claims and renews the lease, {@code term} holds a term's deadline, {@code state} fences the checkpoints,
+ * and {@code partition} divides the work among instances. The classes directly in this package are tools that they share.
+ */
 @NullMarked
 package io.leasehold.internal;
 

@@ -1,7 +1,7 @@
 package io.leasehold.spring;
 
 import io.leasehold.Lease;
-import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.LeaderOnlyMarker;
 import io.leasehold.spring.internal.WorkNotifier;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;

@@ -2,8 +2,8 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
-import io.leasehold.spring.internal.LeaderContext;
-import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.work.LeaderContext;
+import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.container.ListenerGuard;
 import io.leasehold.spring.internal.container.MessageGate;

@@ -7,7 +7,7 @@ import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
-import io.leasehold.spring.internal.ShutdownRenewals;
+import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

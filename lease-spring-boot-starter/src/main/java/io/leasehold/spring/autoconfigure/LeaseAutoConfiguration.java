@@ -7,7 +7,7 @@ import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.container.ContainerRegistry;
 import io.leasehold.spring.internal.container.EarlyStop;
 import io.leasehold.spring.internal.container.ManagedLease;

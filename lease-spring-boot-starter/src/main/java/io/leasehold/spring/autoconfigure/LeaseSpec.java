@@ -6,7 +6,7 @@ import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Named;
-import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.listener.ListenerNames;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.ArrayList;

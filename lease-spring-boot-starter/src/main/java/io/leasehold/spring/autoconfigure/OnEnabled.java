@@ -1,6 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
-import io.leasehold.spring.internal.StarterSwitch;
+import io.leasehold.spring.internal.runtime.StarterSwitch;
 import io.leasehold.store.LeaseConfigurationException;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;

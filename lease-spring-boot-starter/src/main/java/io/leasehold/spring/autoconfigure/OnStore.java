@@ -1,7 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
-import io.leasehold.spring.internal.StarterSwitch;
+import io.leasehold.spring.internal.runtime.StarterSwitch;
 import java.util.stream.Stream;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;

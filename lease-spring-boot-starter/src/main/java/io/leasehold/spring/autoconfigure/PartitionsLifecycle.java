@@ -2,9 +2,9 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.internal.Candidacy;
-import io.leasehold.spring.internal.LeaseRuntime;
-import io.leasehold.spring.internal.ShutdownRenewals;
+import io.leasehold.spring.internal.runtime.Candidacy;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;

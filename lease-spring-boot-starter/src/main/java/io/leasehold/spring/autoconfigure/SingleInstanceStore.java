@@ -1,7 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.internal.election.UncontestedStore;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;

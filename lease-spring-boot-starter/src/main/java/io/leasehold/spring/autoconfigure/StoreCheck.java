@@ -2,8 +2,8 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.internal.jdbc.SocketTimeouts;
-import io.leasehold.spring.internal.FencingFindings;
-import io.leasehold.spring.internal.FencingFindings.Result;
+import io.leasehold.spring.internal.transaction.FencingFindings;
+import io.leasehold.spring.internal.transaction.FencingFindings.Result;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.io.PrintStream;

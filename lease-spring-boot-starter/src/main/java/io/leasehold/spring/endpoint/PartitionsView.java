@@ -1,7 +1,7 @@
 package io.leasehold.spring.endpoint;
 
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.internal.ProblemGroup;
+import io.leasehold.spring.internal.work.ProblemGroup;
 import io.leasehold.spring.internal.stream.StreamStatus;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,7 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.health.HealthReport.Status;
-import io.leasehold.spring.internal.FencingStatus;
+import io.leasehold.spring.internal.transaction.FencingStatus;
 import io.leasehold.spring.internal.stream.Streams;
 import java.util.Map;
 import java.util.function.Function;

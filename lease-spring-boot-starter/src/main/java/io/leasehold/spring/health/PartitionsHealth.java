@@ -4,7 +4,7 @@ import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.health.HealthReport.Status;
-import io.leasehold.spring.internal.ProblemGroup;
+import io.leasehold.spring.internal.work.ProblemGroup;
 import io.leasehold.spring.internal.stream.Streams;
 import java.util.LinkedHashMap;
 import java.util.List;

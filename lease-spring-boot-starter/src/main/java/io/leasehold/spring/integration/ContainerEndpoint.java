@@ -1,6 +1,6 @@
 package io.leasehold.spring.integration;
 
-import io.leasehold.spring.internal.ContainerConnections;
+import io.leasehold.spring.internal.listener.ContainerConnections;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.listener.ListenerNames;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.Acknowledgements;
-import io.leasehold.spring.internal.EndpointContainer;
+import io.leasehold.spring.internal.listener.Acknowledgements;
+import io.leasehold.spring.internal.listener.EndpointContainer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

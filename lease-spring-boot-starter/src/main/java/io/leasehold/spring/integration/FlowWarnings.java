@@ -1,7 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.internal.HandlerSources.Handler;
+import io.leasehold.spring.internal.listener.HandlerSources.Handler;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;

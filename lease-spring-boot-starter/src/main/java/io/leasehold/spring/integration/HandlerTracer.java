@@ -1,9 +1,9 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.HandlerSources;
-import io.leasehold.spring.internal.NamedListeners;
-import io.leasehold.spring.internal.Refusals;
+import io.leasehold.spring.internal.listener.HandlerSources;
+import io.leasehold.spring.internal.listener.NamedListeners;
+import io.leasehold.spring.internal.listener.Refusals;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.Causes;
-import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.StateFenceException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.Message;

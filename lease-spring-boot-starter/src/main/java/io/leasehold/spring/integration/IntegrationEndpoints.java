@@ -1,7 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.listener.ListenerNames;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;

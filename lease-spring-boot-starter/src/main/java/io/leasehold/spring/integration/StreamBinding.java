@@ -1,6 +1,6 @@
 package io.leasehold.spring.integration;
 
-import io.leasehold.spring.internal.Refusals;
+import io.leasehold.spring.internal.listener.Refusals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

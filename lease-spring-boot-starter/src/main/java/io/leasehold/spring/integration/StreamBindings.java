@@ -1,8 +1,8 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.internal.ListenerNames;
-import io.leasehold.spring.internal.NamedListeners;
+import io.leasehold.spring.internal.listener.ListenerNames;
+import io.leasehold.spring.internal.listener.NamedListeners;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

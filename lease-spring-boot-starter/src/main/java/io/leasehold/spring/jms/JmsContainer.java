@@ -1,7 +1,7 @@
 package io.leasehold.spring.jms;
 
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.ListenerOwner;
+import io.leasehold.spring.internal.listener.ListenerOwner;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.leasehold.spring.kafka;
 
-import io.leasehold.spring.internal.ContainerConnections;
+import io.leasehold.spring.internal.listener.ContainerConnections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -2,9 +2,9 @@ package io.leasehold.spring.kafka;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.AsyncListeners;
-import io.leasehold.spring.internal.DependentContainer;
-import io.leasehold.spring.internal.ListenerOwner;
+import io.leasehold.spring.internal.listener.AsyncListeners;
+import io.leasehold.spring.internal.listener.DependentContainer;
+import io.leasehold.spring.internal.listener.ListenerOwner;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;

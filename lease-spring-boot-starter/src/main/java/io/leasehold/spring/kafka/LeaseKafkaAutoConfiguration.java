@@ -3,7 +3,7 @@ package io.leasehold.spring.kafka;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.internal.ListenerBeans;
+import io.leasehold.spring.internal.listener.ListenerBeans;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;

@@ -3,7 +3,7 @@ package io.leasehold.spring.metrics;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.internal.ProblemGroup;
+import io.leasehold.spring.internal.work.ProblemGroup;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;

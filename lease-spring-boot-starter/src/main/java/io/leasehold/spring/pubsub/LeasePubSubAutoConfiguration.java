@@ -4,7 +4,7 @@ import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.internal.HandlerSources;
+import io.leasehold.spring.internal.listener.HandlerSources;
 import java.util.Collection;
 import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;

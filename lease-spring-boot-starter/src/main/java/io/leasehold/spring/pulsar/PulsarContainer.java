@@ -2,7 +2,7 @@ package io.leasehold.spring.pulsar;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.ListenerOwner;
+import io.leasehold.spring.internal.listener.ListenerOwner;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;

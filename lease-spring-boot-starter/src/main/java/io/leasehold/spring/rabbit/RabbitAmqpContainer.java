@@ -2,8 +2,8 @@ package io.leasehold.spring.rabbit;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.AsyncListeners;
-import io.leasehold.spring.internal.ListenerOwner;
+import io.leasehold.spring.internal.listener.AsyncListeners;
+import io.leasehold.spring.internal.listener.ListenerOwner;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.leasehold.spring.rabbit;
 
 import com.rabbitmq.client.DefaultConsumer;
-import io.leasehold.spring.internal.ContainerConnections;
+import io.leasehold.spring.internal.listener.ContainerConnections;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.leasehold.spring.rabbit;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
-import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.runtime.Waits;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;

@@ -2,7 +2,7 @@ package io.leasehold.spring.redis;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.runtime.Waits;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

@@ -2,7 +2,7 @@ package io.leasehold.spring.redis;
 
 import io.leasehold.spring.GuardedRedisMessageListenerContainer;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.OptionalContainer;
+import io.leasehold.spring.internal.listener.OptionalContainer;
 import io.leasehold.store.LeaseConfigurationException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;

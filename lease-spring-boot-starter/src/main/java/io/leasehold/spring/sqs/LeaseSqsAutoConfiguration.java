@@ -7,7 +7,7 @@ import io.awspring.cloud.sqs.listener.MessageListenerContainerRegistry;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.internal.ListenerBeans;
+import io.leasehold.spring.internal.listener.ListenerBeans;
 import java.util.Collection;
 import java.util.Map;
 import java.util.stream.Stream;

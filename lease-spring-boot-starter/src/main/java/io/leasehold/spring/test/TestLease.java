@@ -9,7 +9,7 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.ScheduledTime;
-import io.leasehold.spring.internal.LeaseJobs;
+import io.leasehold.spring.internal.work.LeaseJobs;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.job.TestRuns;
 import io.leasehold.state.StateFenceException;

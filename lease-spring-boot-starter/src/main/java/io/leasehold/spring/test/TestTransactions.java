@@ -1,6 +1,6 @@
 package io.leasehold.spring.test;
 
-import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
 import java.lang.reflect.Method;
 import java.sql.Connection;

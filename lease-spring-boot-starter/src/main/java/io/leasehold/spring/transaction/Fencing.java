@@ -1,6 +1,6 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.internal.FencingStatus;
+import io.leasehold.spring.internal.transaction.FencingStatus;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.util.Optional;

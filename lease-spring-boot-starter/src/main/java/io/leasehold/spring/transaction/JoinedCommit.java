@@ -1,6 +1,6 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.internal.EarlyRollback;
+import io.leasehold.spring.internal.transaction.EarlyRollback;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;

@@ -2,8 +2,8 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.internal.Causes;
-import io.leasehold.spring.internal.FencingFindings.Finding;
-import io.leasehold.spring.internal.FencingFindings.Result;
+import io.leasehold.spring.internal.transaction.FencingFindings.Finding;
+import io.leasehold.spring.internal.transaction.FencingFindings.Result;
 import io.leasehold.state.StateStore;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

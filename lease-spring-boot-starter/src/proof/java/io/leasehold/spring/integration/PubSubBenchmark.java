@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;

@@ -9,7 +9,7 @@ import io.leasehold.jdbc.PostgresServer;
 import io.leasehold.mongodb.MongoReplicaSet;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeaderStream.Reading;
-import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.state.LeaderState;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;

@@ -68,7 +68,7 @@ enum Mutant {
             1,
             Platform.H2,
             List.of(LONG_CRON, NESTED_ON_ANOTHER_THREAD, STEP_DOWN),
-            starter("Admission", "(caller == Caller.UNKNOWN && !isWorkRunning())", "caller == Caller.UNKNOWN")),
+            starter("work/Admission", "(caller == Caller.UNKNOWN && !isWorkRunning())", "caller == Caller.UNKNOWN")),
     AN_ASYNCHRONOUS_CALL_IS_SKIPPED(
             "Safety",
             1,
@@ -147,7 +147,7 @@ enum Mutant {
             1,
             Platform.H2,
             List.of(STREAM, SOURCE_DOWN),
-            starter("FailureStreak", "this == CONNECTION ? ttl.dividedBy(2) :", "")),
+            starter("work/FailureStreak", "this == CONNECTION ? ttl.dividedBy(2) :", "")),
     A_PLANNED_STOP_ENDS_THE_RENEWALS(
             "Safety",
             8,

@@ -1,6 +1,6 @@
 package io.leasehold.spring.support;
 
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.NullMarked;

@@ -4,7 +4,7 @@ import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.spring.autoconfigure.CheckOutput;
-import io.leasehold.spring.internal.TestSlice;
+import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -2,11 +2,11 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.internal.DependentContainer;
-import io.leasehold.spring.internal.EndpointContainer;
-import io.leasehold.spring.internal.LeaderContainer;
-import io.leasehold.spring.internal.ListenerNames;
-import io.leasehold.spring.internal.Refusals;
+import io.leasehold.spring.internal.listener.DependentContainer;
+import io.leasehold.spring.internal.listener.EndpointContainer;
+import io.leasehold.spring.internal.listener.LeaderContainer;
+import io.leasehold.spring.internal.listener.ListenerNames;
+import io.leasehold.spring.internal.listener.Refusals;
 import io.leasehold.spring.internal.stream.Streams;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.container;
 import io.leasehold.Lease;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.ListenersStatus.Stage;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.time.Duration;
 
 /** The stage of a {@link ContainerGroup}. Thread-safe. */

@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.listener.ListenerNames;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
 import io.leasehold.spring.internal.leaderonly.ListenerAnnotations;
 import java.lang.reflect.AnnotatedElement;

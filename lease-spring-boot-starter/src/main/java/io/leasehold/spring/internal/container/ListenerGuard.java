@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.work.LeaderContext;
 import java.lang.reflect.Modifier;
 import java.util.Set;
 import java.util.function.Consumer;

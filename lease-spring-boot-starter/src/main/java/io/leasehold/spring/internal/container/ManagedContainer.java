@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.FailureStreak;
-import io.leasehold.spring.internal.Waits;
+import io.leasehold.spring.internal.work.FailureStreak;
+import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.stream.StreamLifecycle;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.Candidacy;
+import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import java.io.IOException;
 import java.util.ArrayList;

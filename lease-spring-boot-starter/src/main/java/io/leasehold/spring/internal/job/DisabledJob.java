@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.job;
 import io.leasehold.Lease;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.LeaseJobs;
+import io.leasehold.spring.internal.work.LeaseJobs;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
-import io.leasehold.spring.internal.LeaseJobs;
+import io.leasehold.spring.internal.work.LeaseJobs;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;

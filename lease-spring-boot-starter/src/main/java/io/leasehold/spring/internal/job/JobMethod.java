@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.internal.Admission;
-import io.leasehold.spring.internal.CallLimit;
+import io.leasehold.spring.internal.work.Admission;
+import io.leasehold.spring.internal.work.CallLimit;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.function.Supplier;

@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.job.JobHistory.Mode;
 import java.time.Clock;
 import java.time.Duration;

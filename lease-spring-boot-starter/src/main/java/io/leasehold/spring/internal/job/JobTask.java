@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.work.Admission;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;

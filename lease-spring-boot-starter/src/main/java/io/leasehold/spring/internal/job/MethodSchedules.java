@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
-import io.leasehold.spring.internal.LeaseJobs;
+import io.leasehold.spring.internal.work.LeaseJobs;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

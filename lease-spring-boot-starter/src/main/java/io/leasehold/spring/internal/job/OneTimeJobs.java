@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.Admission;
+import io.leasehold.spring.internal.work.Admission;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.JobStatus;
-import io.leasehold.spring.internal.CallLimit;
+import io.leasehold.spring.internal.work.CallLimit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;

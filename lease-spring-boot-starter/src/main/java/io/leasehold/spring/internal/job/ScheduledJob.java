@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.JobStatus;
-import io.leasehold.spring.internal.LeaseJobs;
+import io.leasehold.spring.internal.work.LeaseJobs;
 
 /** A job that has a task in the scheduler. */
 interface ScheduledJob extends LeaseJobs.Entry {

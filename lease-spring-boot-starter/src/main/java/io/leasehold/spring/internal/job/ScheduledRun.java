@@ -2,9 +2,9 @@ package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.CutOff;
-import io.leasehold.spring.internal.EarlyRollback;
-import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.transaction.CutOff;
+import io.leasehold.spring.internal.transaction.EarlyRollback;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;

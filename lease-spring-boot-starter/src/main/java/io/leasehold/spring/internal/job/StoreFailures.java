@@ -4,7 +4,7 @@ import com.mongodb.MongoException;
 import io.leasehold.Lease;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.transaction.TransactionFailure;
-import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.internal.CallLimit;
+import io.leasehold.spring.internal.work.CallLimit;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
-import io.leasehold.spring.internal.Candidacy;
+import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;

@@ -2,7 +2,7 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.Refusals;
+import io.leasehold.spring.internal.listener.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

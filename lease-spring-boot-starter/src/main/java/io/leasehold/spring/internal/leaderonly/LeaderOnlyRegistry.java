@@ -2,9 +2,9 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.internal.Accessor;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.Admission;
-import io.leasehold.spring.internal.AsyncListeners;
-import io.leasehold.spring.internal.CallLimit;
+import io.leasehold.spring.internal.work.Admission;
+import io.leasehold.spring.internal.listener.AsyncListeners;
+import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
 import io.leasehold.spring.internal.leaderonly.MessageSources.Follower;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.Admission;
-import io.leasehold.spring.internal.Refusals;
+import io.leasehold.spring.internal.work.Admission;
+import io.leasehold.spring.internal.listener.Refusals;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

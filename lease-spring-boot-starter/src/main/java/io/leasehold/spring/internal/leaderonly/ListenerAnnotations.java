@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import io.leasehold.spring.internal.Refusals;
+import io.leasehold.spring.internal.listener.Refusals;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

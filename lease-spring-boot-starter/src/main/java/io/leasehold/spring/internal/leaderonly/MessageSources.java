@@ -2,9 +2,9 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.HandlerSources;
-import io.leasehold.spring.internal.HandlerSources.Handler;
-import io.leasehold.spring.internal.Refusals;
+import io.leasehold.spring.internal.listener.HandlerSources;
+import io.leasehold.spring.internal.listener.HandlerSources.Handler;
+import io.leasehold.spring.internal.listener.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;

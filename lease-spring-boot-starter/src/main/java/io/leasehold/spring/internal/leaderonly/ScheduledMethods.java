@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.Admission;
-import io.leasehold.spring.internal.CallLimit;
+import io.leasehold.spring.internal.work.Admission;
+import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.job.JobMethod;
 import io.leasehold.store.LeaseConfigurationException;

@@ -2,7 +2,7 @@ package io.leasehold.spring.internal.stream;
 
 import io.leasehold.internal.InFlight;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.slf4j.Logger;

@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.internal.state.TransactionalState;
-import io.leasehold.spring.internal.EarlyRollback;
-import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.transaction.EarlyRollback;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.LeaderState;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.stream;
 import io.leasehold.internal.partition.work.PartitionState;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.internal.LeaderContext;
+import io.leasehold.spring.internal.work.LeaderContext;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

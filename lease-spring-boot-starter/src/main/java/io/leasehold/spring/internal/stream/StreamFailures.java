@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.stream;
 
-import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.internal.work.FailureStreak;
 import java.util.Optional;
 
 /** The failures of a stream on one lease or partition, and the position at which they happened. Thread-safe. */

@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.stream;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.ListenerNames;
+import io.leasehold.spring.internal.listener.ListenerNames;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.stream;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.internal.work.FailureStreak;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 

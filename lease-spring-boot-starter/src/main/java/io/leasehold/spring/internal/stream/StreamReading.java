@@ -2,7 +2,7 @@ package io.leasehold.spring.internal.stream;
 
 import io.leasehold.internal.InFlight;
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.ThreadTransaction;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.leasehold.internal.Workers;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

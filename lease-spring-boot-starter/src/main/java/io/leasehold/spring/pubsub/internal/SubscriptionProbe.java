@@ -11,7 +11,7 @@ import com.google.cloud.spring.pubsub.support.PubSubSubscriptionUtils;
 import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import com.google.iam.v1.TestIamPermissionsRequest;
 import io.grpc.CallOptions;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -7,7 +7,7 @@ import io.leasehold.Lease;
 import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.internal.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Replica;
 import java.util.concurrent.CompletableFuture;

@@ -16,7 +16,7 @@ import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenersStatus;
-import io.leasehold.spring.internal.CallLimit;
+import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.FakeStream;
 import io.leasehold.spring.support.ManualScheduler;

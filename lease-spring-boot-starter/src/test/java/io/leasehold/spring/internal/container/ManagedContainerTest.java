@@ -6,7 +6,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.TestClock;
 import io.leasehold.spring.Internals;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.FailureStreak;
+import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.support.FakeContainer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -14,7 +14,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import io.leasehold.spring.internal.HandlerSources;
+import io.leasehold.spring.internal.listener.HandlerSources;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseConfigurationException;

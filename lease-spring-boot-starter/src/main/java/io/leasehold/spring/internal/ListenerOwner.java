@@ -1,9 +1,0 @@
-package io.leasehold.spring.internal;
-
-import java.util.stream.Stream;
-
-/** A listener container that can tell which listeners it calls. */
-public interface ListenerOwner {
-    /** The listeners and their visible delegates, or proxies of them. */
-    Stream<?> listeners();
-}

@@ -1,7 +1,0 @@
-package io.leasehold.spring.internal;
-
-/** A listener container that Spring Boot creates even if the application has no listener for it. */
-public interface OptionalContainer {
-    /** Whether the container has started and has no listeners. */
-    boolean isUnused();
-}

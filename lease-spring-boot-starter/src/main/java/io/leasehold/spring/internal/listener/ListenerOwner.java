@@ -1,0 +1,9 @@
+package io.leasehold.spring.internal.listener;
+
+import java.util.stream.Stream;
+
+/** A listener container that can tell which listeners it calls. */
+public interface ListenerOwner {
+    /** The listeners and their visible delegates, or proxies of them. */
+    Stream<?> listeners();
+}

@@ -1,0 +1,7 @@
+package io.leasehold.spring.internal.listener;
+
+/** A listener container that Spring Boot creates even if the application has no listener for it. */
+public interface OptionalContainer {
+    /** Whether the container has started and has no listeners. */
+    boolean isUnused();
+}

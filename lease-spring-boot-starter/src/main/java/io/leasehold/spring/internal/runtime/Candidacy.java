@@ -1,0 +1,17 @@
+package io.leasehold.spring.internal.runtime;
+
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
+
+/** Reads {@code lease.candidate}, which also applies to leases that the application defines as beans. */
+public final class Candidacy {
+
+    private Candidacy() {}
+
+    /** False if this instance never leads, and takes no partitions. */
+    public static boolean isCandidate(ApplicationContext context) {
+        return Binder.get(context.getEnvironment())
+                .bind("lease.candidate", Boolean.class)
+                .orElse(true);
+    }
+}

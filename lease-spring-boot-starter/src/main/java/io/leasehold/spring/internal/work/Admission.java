@@ -1,0 +1,307 @@
+package io.leasehold.spring.internal.work;
+
+import io.leasehold.Lease;
+import io.leasehold.internal.InFlight;
+import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.term.Terms;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.Waits;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether a message or a {@code @LeaderOnly} call may begin under one lease, and counts the calls. Thread-safe.
+ *
+ * <p>Work that gets acknowledged never contains a skipped call. Work can pass a call to any thread, so a draining term admits
+ * every call that running work may have made. After the term, such a call makes that work {@linkplain LeaderContext#requireComplete() incomplete}.
+ */
+public final class Admission {
+
+    /** Where a call comes from. */
+    public enum Caller {
+        /** The scheduler, which begins new work. */
+        SCHEDULER,
+        /** A thread that doesn't work for this lease itself. */
+        UNKNOWN,
+        /** This lease's work, or its container. */
+        WORK,
+        /** An executor. The call was queued by this lease's work. */
+        WORK_QUEUE,
+        /** An executor. The call was {@linkplain Admission#queueCall() queued} by a late call, another lease or a partition. */
+        QUEUE
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+
+    private final String leaseName;
+    private final boolean keepsState;
+    private final BooleanSupplier handlesMessages;
+    private final LeaseJobs jobs = new LeaseJobs();
+    private final InFlight calls = new InFlight();
+
+    /** The calls that aren't {@linkplain LeaderContext#isLate() late}. */
+    private final AtomicInteger timelyCalls = new AtomicInteger();
+
+    /** The calls that aren't part of a message or of another call. */
+    private final IdleMoments outermostCalls = new IdleMoments();
+
+    private final RunningCalls running;
+    private final LeaseRuntime runtime;
+    private final TermPreparation preparation;
+    private final LongAdder skipped = new LongAdder();
+    private final List<Consumer<Lease>> onWork = new CopyOnWriteArrayList<>();
+
+    /** The work of the latest term. No term begins while work of an earlier one is running. */
+    private volatile @Nullable TermWork work;
+
+    private volatile boolean applicationStarted;
+
+    /** @param handlesMessages whether a container of the lease is handling a message */
+    public Admission(String leaseName, boolean keepsState, BooleanSupplier handlesMessages, LeaseRuntime runtime) {
+        this.leaseName = leaseName;
+        this.keepsState = keepsState;
+        this.handlesMessages = handlesMessages;
+        this.runtime = runtime;
+        this.running = new RunningCalls(leaseName, runtime::nowNs);
+        this.preparation = new TermPreparation(runtime);
+    }
+
+    public boolean keepsState() {
+        return keepsState;
+    }
+
+    /** The admitted messages and calls, with their ages. */
+    public RunningCalls calls() {
+        return running;
+    }
+
+    public LeaseJobs jobs() {
+        return jobs;
+    }
+
+    public LeaseRuntime runtime() {
+        return runtime;
+    }
+
+    public String leaseName() {
+        return leaseName;
+    }
+
+    public TermPreparation preparation() {
+        return preparation;
+    }
+
+    /** Adds a listener that gets the term before each message and each call, on the thread of that work. */
+    public void onWork(Consumer<Lease> listener) {
+        onWork.add(listener);
+    }
+
+    public void markApplicationStarted() {
+        applicationStarted = true;
+    }
+
+    /** Whether the context has finished its first start. The lease doesn't join the election before that. */
+    public boolean hasApplicationStarted() {
+        return applicationStarted;
+    }
+
+    public void open(Lease begun) {
+        work = new TermWork(begun);
+    }
+
+    public void close() {
+        TermWork latest = work;
+        if (latest != null) {
+            latest.close();
+        }
+    }
+
+    public boolean isOpen() {
+        return openWork() != null;
+    }
+
+    private @Nullable TermWork openWork() {
+        TermWork latest = work;
+        return latest != null && latest.isOpen() ? latest : null;
+    }
+
+    /** Whether the latest term drains or has ended. */
+    public boolean isEnding() {
+        TermWork latest = work;
+        return latest != null && latest.term().isSurrendering();
+    }
+
+    /**
+     * Begins a call. If it returns true, {@link #endCall()} must follow on the same thread.
+     *
+     * @param subject names the call if it hangs
+     */
+    public boolean beginCall(Caller caller, Object subject, CallLimit limit) {
+        // Counted before the check, so that a step-down that begins after the check waits for this call.
+        countCall();
+        boolean begun = false;
+        try {
+            TermWork current = openWork();
+            begun = current != null && preparation.await() && begin(current, caller, subject, limit);
+        } finally {
+            if (!begun) {
+                uncountCall();
+            }
+        }
+        TermWork latest = work;
+        if (!begun && latest != null && caller != Caller.SCHEDULER && isWorkRunning()) {
+            latest.markIncomplete();
+        }
+        return begun;
+    }
+
+    private boolean begin(TermWork current, Caller caller, Object subject, CallLimit limit) {
+        boolean late = false;
+        if (current.term().isSurrendering()) {
+            if (!current.term().isHeld()
+                    || caller == Caller.SCHEDULER
+                    || (caller == Caller.UNKNOWN && !isWorkRunning())) {
+                return false;
+            }
+            late = (caller != Caller.WORK && caller != Caller.WORK_QUEUE)
+                    || LeaderContext.current().isLate();
+        }
+        beginWork(current, late, caller == Caller.WORK_QUEUE, subject, limit.insteadOf(running.limit()));
+        if (!late) {
+            timelyCalls.incrementAndGet();
+        }
+        return true;
+    }
+
+    private boolean isWorkRunning() {
+        return timelyCalls.get() > 0 || handlesMessages.getAsBoolean();
+    }
+
+    public void endCall() {
+        if (!LeaderContext.current().isLate()) {
+            timelyCalls.decrementAndGet();
+        }
+        LeaderContext.exit();
+        uncountCall();
+    }
+
+    private void countCall() {
+        calls.begin();
+        if (!LeaderContext.current().worksFor(leaseName)) {
+            outermostCalls.begin();
+        }
+    }
+
+    private void uncountCall() {
+        calls.end();
+        if (!LeaderContext.current().worksFor(leaseName)) {
+            outermostCalls.end();
+        }
+    }
+
+    public boolean hasQueuedCalls() {
+        TermWork current = openWork();
+        return current != null && current.queued() > 0;
+    }
+
+    /** Runs the action as soon as no job or other call is running outside a message. See {@link IdleMoments#runAtNext}. */
+    public void whenNoCallRuns(Runnable action) {
+        outermostCalls.runAtNext(action);
+    }
+
+    /**
+     * Makes the release wait for an asynchronous call that hasn't begun yet.
+     *
+     * @return ends the wait, and may be called repeatedly; null if the lease isn't held, or if it drains and its work has finished
+     */
+    public @Nullable Runnable queueCall() {
+        TermWork current = openWork();
+        if (current == null || !current.term().isHeld() || (current.term().isSurrendering() && !isWorkRunning())) {
+            return null;
+        }
+        return current.enqueue();
+    }
+
+    /** How a call begins that this thread queues now. A chain of queued calls becomes late after the drain timeout, and then ends. */
+    public Caller queuedCaller() {
+        LeaderContext caller = LeaderContext.current();
+        TermWork latest = work;
+        boolean endsChain =
+                caller.wasQueued() && latest != null && Terms.of(latest.term()).drainTimeoutPassed();
+        return caller.worksFor(leaseName) && !caller.isLate() && !endsChain ? Caller.WORK_QUEUE : Caller.QUEUE;
+    }
+
+    /**
+     * Begins a message if the lease is held. If it returns true, {@link LeaderContext#exit()} must follow.
+     *
+     * @param whileDraining whether a draining term admits the message
+     */
+    public boolean beginMessage(boolean whileDraining, String subject) {
+        TermWork current = openWork();
+        if (current == null
+                || (whileDraining ? !current.term().isHeld() : current.term().isSurrendering())) {
+            return false;
+        }
+        beginWork(current, false, false, subject, null);
+        return true;
+    }
+
+    private void beginWork(TermWork current, boolean late, boolean queued, Object subject, @Nullable Duration limit) {
+        onWork.forEach(listener -> listener.accept(current.term()));
+        LeaderContext.enter(current, late, queued, running.begin(subject, limit));
+    }
+
+    /**
+     * Waits for the running calls, and for the queued ones while they can still be admitted.
+     *
+     * @param queueTimeout how long to wait if no queued call begins, because an executor may have discarded them
+     */
+    public void awaitCalls(Duration queueTimeout) {
+        TermWork current = openWork();
+        boolean more = true;
+        while (current != null && more) {
+            more = awaitQueuedCall(current, queueTimeout);
+        }
+        // A queued call may have begun since the last wait.
+        calls.awaitNone();
+    }
+
+    /** Waits for the running calls and for the next queued one. Returns whether one has begun, which may queue more. */
+    private boolean awaitQueuedCall(TermWork current, Duration timeout) {
+        CompletableFuture<Void> begun = current.nextDequeue();
+        calls.awaitNone();
+        if (current.queued() == 0 || !current.term().isHeld()) {
+            return begun.isDone();
+        }
+        runtime.awaitEither(begun, Terms.of(current.term()).whenEnded(), timeout);
+        if (!begun.isDone()) {
+            LOG.warn(
+                    "{}: {} @Async calls of @LeaderOnly methods haven't begun, and the term ends without them",
+                    current.term(),
+                    current.queued());
+        }
+        return begun.isDone();
+    }
+
+    public int runningCalls() {
+        return calls.count();
+    }
+
+    public void countSkippedCall() {
+        skipped.increment();
+    }
+
+    public long skippedCalls() {
+        return skipped.sum();
+    }
+}

@@ -1,0 +1,108 @@
+package io.leasehold.spring.internal.work;
+
+import io.leasehold.Lease;
+import io.leasehold.spring.JobStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The scheduled jobs that follow one lease, from its application context and from child contexts. Thread-safe. */
+public final class LeaseJobs {
+    /** One schedule of one method. */
+    public interface Entry {
+        /** Called with each new term, and with null when it ends. */
+        void onTerm(@Nullable Lease term);
+
+        boolean isCancelled();
+
+        History history();
+
+        /** Null if the schedule is switched off. */
+        @Nullable
+        JobStatus status();
+    }
+
+    /** The record of one job. */
+    public interface History {
+        /** Whether the last write of the record has failed. */
+        boolean isUnwritten();
+
+        /** Retries that write, unless a run is about to write the record. May block, and doesn't throw. */
+        void storeAgain(Lease term);
+    }
+
+    private final Map<String, Entry> jobs = new ConcurrentSkipListMap<>();
+    private volatile Future<?> write = CompletableFuture.completedFuture(null);
+    private volatile @Nullable Lease term;
+    private volatile boolean heldBack;
+
+    /** Adds a job. The factory receives its name, with the first number from {@code first} on that no other job has. */
+    public synchronized <J extends Entry> J add(String name, int first, Function<String, J> factory) {
+        jobs.values().removeIf(Entry::isCancelled);
+        int number = first;
+        while (jobs.containsKey(numbered(name, number))) {
+            number++;
+        }
+        String unique = numbered(name, number);
+        J job = factory.apply(unique);
+        jobs.put(unique, job);
+        job.onTerm(term);
+        return job;
+    }
+
+    /** Whether a test has made the jobs skip the calls of their scheduler. */
+    public boolean areHeldBack() {
+        return heldBack;
+    }
+
+    public void setHeldBack(boolean heldBack) {
+        this.heldBack = heldBack;
+    }
+
+    public List<String> names() {
+        return List.copyOf(jobs.keySet());
+    }
+
+    public static String numbered(String name, int number) {
+        return number == 1 ? name : name + "#" + number;
+    }
+
+    /** To be called once the calls of a term are admitted without delay, and with null when it ends. */
+    public synchronized void onTerm(@Nullable Lease current) {
+        term = current;
+        // Not at the end of a term: a shutdown cancels the jobs first, and their records may still be unwritten.
+        if (current != null) {
+            jobs.values().removeIf(Entry::isCancelled);
+        }
+        jobs.values().forEach(job -> job.onTerm(current));
+    }
+
+    /** Retries the failed writes of job records. May block. */
+    public void writeRecords(Lease current) {
+        jobs.values().forEach(job -> job.history().storeAgain(current));
+    }
+
+    /** Retries them for the current term, on a worker. To be called periodically. */
+    public void writeRecordsOn(Executor workers) {
+        Lease current = term;
+        if (current != null
+                && jobs.values().stream().anyMatch(job -> job.history().isUnwritten())
+                && write.isDone()) {
+            write = CompletableFuture.runAsync(() -> writeRecords(current), workers);
+        }
+    }
+
+    /** Takes no lock, because the start of a term may be writing to the state. */
+    public List<JobStatus> status() {
+        return jobs.values().stream()
+                .filter(job -> !job.isCancelled())
+                .flatMap(job -> Stream.ofNullable(job.status()))
+                .toList();
+    }
+}
