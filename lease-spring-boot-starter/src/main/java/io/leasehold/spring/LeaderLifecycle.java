@@ -4,7 +4,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.SurrenderReason;
-import io.leasehold.spring.internal.container.ContainerRegistry;
+import io.leasehold.spring.internal.container.LeaseFollowers;
 import io.leasehold.spring.internal.container.ManagedLease;
 import java.time.Duration;
 import java.util.List;
@@ -82,7 +82,7 @@ public final class LeaderLifecycle
             ObjectProvider<ListenerSource> sources) {
         Supplier<List<ManagedLease>> managed =
                 () -> leases.stream().map(LeaderLifecycle::managed).toList();
-        return ContainerRegistry.create(context, leaderOnly.registry(), managed, sources);
+        return new LeaseFollowers(context, leaderOnly.registry(), managed, sources);
     }
 
     /** {@return the lease that this object starts and closes} */
@@ -115,7 +115,7 @@ public final class LeaderLifecycle
      * @return a snapshot, in the order of their names; empty until the context has started
      */
     public List<JobStatus> jobs() {
-        return managed.group().admission().jobs().status();
+        return managed.work().jobs().status();
     }
 
     /**
@@ -176,7 +176,7 @@ public final class LeaderLifecycle
     /** Runs before the listener that waits for the first election. */
     @Override
     public int getOrder() {
-        return ContainerRegistry.ORDER - 1;
+        return LeaseFollowers.ORDER - 1;
     }
 
     @Override

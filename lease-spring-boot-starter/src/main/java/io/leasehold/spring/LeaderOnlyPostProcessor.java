@@ -49,7 +49,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
      */
     public LeaderOnlyPostProcessor(ObjectProvider<LeaderLifecycle> leases) {
         this.leases = new LeaseResolver(() -> leases.stream()
-                .map(lease -> lease.managed().group().admission())
+                .map(lease -> lease.managed().work())
                 .toList());
         // Before the post-processors of @Scheduled, @Async, @Retryable and @ConcurrencyLimit, which work on the proxy.
         setOrder(Ordered.LOWEST_PRECEDENCE - 2);
@@ -96,7 +96,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
     @Deprecated
     @Override
     public void onWork(Consumer<Lease> listener) {
-        leases.all().forEach(lease -> lease.onWork(listener));
+        leases.all().forEach(lease -> lease.admission().onWork(listener));
     }
 
     /**

@@ -7,8 +7,8 @@ import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
+import io.leasehold.spring.internal.container.LeaseFollowers;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
-import io.leasehold.spring.internal.container.ContainerRegistry;
 import io.leasehold.spring.internal.container.EarlyStop;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
@@ -125,7 +125,7 @@ public final class LeaseAutoConfiguration {
             LeaderOnlyPostProcessor leaderOnly,
             ObjectProvider<LeaderLifecycle> leases,
             ObjectProvider<ListenerSource> sources) {
-        return ContainerRegistry.create(
+        return new LeaseFollowers(
                 context,
                 LeaderOnlyRegistry.ACCESSOR.get(leaderOnly),
                 () -> leases.stream().map(ManagedLease.ACCESSOR::get).toList(),

@@ -135,7 +135,7 @@ public final class TestLease {
     }
 
     private LeaseJobs jobs() {
-        return ManagedLease.ACCESSOR.get(application.get()).group().admission().jobs();
+        return ManagedLease.ACCESSOR.get(application.get()).work().jobs();
     }
 
     /** Makes the application a standby, removes its checkpoints, and lets its schedules run. */

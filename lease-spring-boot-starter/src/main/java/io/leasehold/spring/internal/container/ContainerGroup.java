@@ -12,6 +12,7 @@ import io.leasehold.spring.internal.runtime.StopTimeouts;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.stream.StreamLifecycle;
 import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.work.TermPreparation;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -49,14 +50,14 @@ public final class ContainerGroup implements MessageGate.Group {
     private volatile @Nullable TermSupervisor supervisor;
 
     /** @param startAttempts consecutive failures of a container after which the leader offers the lease */
-    ContainerGroup(LeaderLease lease, int startAttempts, LeaseRuntime runtime) {
+    ContainerGroup(LeaderLease lease, int startAttempts, TermPreparation preparation, LeaseRuntime runtime) {
         if (startAttempts < 1) {
             throw new IllegalArgumentException("startAttempts is " + startAttempts + ", and must be 1 or more");
         }
         this.lease = lease;
         this.startAttempts = startAttempts;
         this.runtime = runtime;
-        this.admission = new Admission(name(), lease.keepsState(), this::handlesMessages, runtime);
+        this.admission = new Admission(name(), this::handlesMessages, preparation, runtime);
         this.progress = new GroupProgress(lease.settings().drainTimeout(), runtime);
     }
 

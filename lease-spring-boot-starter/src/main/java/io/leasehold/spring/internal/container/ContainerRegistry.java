@@ -1,237 +1,28 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.internal.runtime.Candidacy;
-import io.leasehold.spring.internal.runtime.LeaseRuntime;
-import io.leasehold.spring.internal.listener.NamedListeners;
-import io.leasehold.spring.internal.listener.Refusals;
-import io.leasehold.spring.internal.runtime.TestSlice;
-import io.leasehold.spring.internal.runtime.Waits;
-import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
-import io.leasehold.store.LeaseConfigurationException;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationContext;
-import org.springframework.context.ApplicationListener;
-import org.springframework.context.SmartLifecycle;
-import org.springframework.context.event.ApplicationContextEvent;
-import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.context.event.ContextRefreshedEvent;
-import org.springframework.core.Ordered;
 
 /**
- * Finds the containers of each lease: those that {@code lease.listeners} names, and those of {@link LeaderOnly} listeners. It runs
- * in the first phase, to hold them back before the context can start them. Thread-safe.
- *
- * <p>While it runs, it polls for new containers about once a second, and keeps the process of a candidate alive.
+ * Finds the containers of each lease, and adds them to its {@link ContainerGroup}: those that {@code lease.listeners} names, and
+ * those of {@code @LeaderOnly} listeners. Not thread-safe.
  */
-public final class ContainerRegistry
-        implements SmartLifecycle,
-                SmartInitializingSingleton,
-                ApplicationListener<ApplicationContextEvent>,
-                Ordered,
-                NamedListeners {
-    /** Runs before scheduled methods, which start on the same context event. */
-    public static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
-
-    private static final Logger LOG = LoggerFactory.getLogger(ContainerRegistry.class);
-
+final class ContainerRegistry {
     private final ApplicationContext context;
     private final LeaderOnlyRegistry leaderOnly;
-    private final Supplier<List<ManagedLease>> leases;
     private final ObjectProvider<ListenerSource> sources;
     private @Nullable List<ListenerSource> known;
-    private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
-    private boolean failing;
-    private Duration electionTimeout = Duration.ofSeconds(3);
 
-    private ContainerRegistry(
-            ApplicationContext context,
-            LeaderOnlyRegistry leaderOnly,
-            Supplier<List<ManagedLease>> leases,
-            ObjectProvider<ListenerSource> sources) {
+    ContainerRegistry(ApplicationContext context, LeaderOnlyRegistry leaderOnly, ObjectProvider<ListenerSource> sources) {
         this.context = context;
         this.leaderOnly = leaderOnly;
-        this.leases = leases;
         this.sources = sources;
-    }
-
-    /**
-     * Creates the registry, and the lazy beans whose listeners follow a lease. The leases are resolved early only for a
-     * lazy listener bean. The sources are resolved when all singletons exist.
-     */
-    public static ContainerRegistry create(
-            ApplicationContext context,
-            LeaderOnlyRegistry leaderOnly,
-            Supplier<List<ManagedLease>> leases,
-            ObjectProvider<ListenerSource> sources) {
-        new LazyListeners((ConfigurableListableBeanFactory) context.getAutowireCapableBeanFactory(), leases).create();
-        return new ContainerRegistry(context, leaderOnly, leases, sources);
-    }
-
-    /** Sets how long the start of the context waits for the election. */
-    public void setElectionTimeout(Duration timeout) {
-        electionTimeout = timeout;
-    }
-
-    /** Holds back the containers that already exist, because some of them start in the first phase too. */
-    @Override
-    public void afterSingletonsInstantiated() {
-        ContextHierarchy.checkAncestors(context);
-        leaderOnly.findSources(false);
-        find(false);
-        leases.get().forEach(lease -> lease.group().holdBack());
-    }
-
-    @Override
-    public int getOrder() {
-        return ORDER;
-    }
-
-    /** The context has to wait for this listener. */
-    @Override
-    public boolean supportsAsyncExecution() {
-        return false;
-    }
-
-    @Override
-    public void onApplicationEvent(ApplicationContextEvent event) {
-        if (!event.getApplicationContext().equals(context)) {
-            if (event instanceof ContextRefreshedEvent) {
-                ContextHierarchy.checkChild(event.getApplicationContext());
-            }
-            return;
-        }
-        if (event instanceof ContextClosedEvent) {
-            closeLeases();
-        } else if (ManagedLease.isStart(event) && Candidacy.isCandidate(context)) {
-            awaitElection();
-        }
-    }
-
-    /**
-     * Begins to close all leases, and waits until their terms are ending and their containers have begun to stop. The context would
-     * stop the containers next, and a container reports the end of its work only to the caller that stopped it. The context may also
-     * interrupt work, which counts as cut off only if its term is ending.
-     *
-     * @return the leases that were running
-     */
-    List<ManagedLease> closeLeases() {
-        List<ManagedLease> leases =
-                this.leases.get().stream().filter(ManagedLease::isRunning).toList();
-        for (ManagedLease lease : leases) {
-            Future<Void> unused = lease.closeAsync();
-        }
-        leases.forEach(ManagedLease::awaitStopping);
-        return leases;
-    }
-
-    /**
-     * Lets an instance that can lead at once do so before the application's first work. Otherwise every instance would skip
-     * one-time work that needs the lease.
-     */
-    private void awaitElection() {
-        Map<String, BooleanSupplier> undecided = new TreeMap<>();
-        leases.get().forEach(lease -> undecided.put(lease.name(), lease::isUndecided));
-        context.getBeanProvider(Partitions.class)
-                .forEach(partitions -> undecided.put(partitions.name(), () -> isUndecided(partitions.status())));
-        Waits.pollWhile(() -> undecided.values().stream().anyMatch(BooleanSupplier::getAsBoolean), electionTimeout);
-        undecided.values().removeIf(election -> !election.getAsBoolean());
-        for (String name : undecided.keySet()) {
-            LOG.warn(
-                    "Lease {}: the first election didn't finish within {} s. The application starts anyway, and skips"
-                            + " the work that needs the lease until it holds it",
-                    name,
-                    electionTimeout.toSeconds());
-        }
-    }
-
-    /** Until this instance has joined, the status can show a predecessor. Transfers from running instances aren't awaited. */
-    private static boolean isUndecided(Partitions.Status status) {
-        boolean joining = status.share() == 0 && status.instances().size() <= status.total();
-        boolean alone = status.share() == status.total();
-        return status.failure() == null && status.held() < status.total() && (joining || alone || status.free() > 0);
-    }
-
-    /** Before everything else, so that no container has been started yet. */
-    @Override
-    public int getPhase() {
-        return Integer.MIN_VALUE;
-    }
-
-    /**
-     * Holds the containers back.
-     *
-     * @throws LeaseConfigurationException if a name matches nothing, or a bean would start by itself
-     */
-    @Override
-    public synchronized void start() {
-        leaderOnly.findSources(true);
-        boolean isSlice = context.getBeanNamesForType(TestSlice.class, false, false).length > 0;
-        Set<String> everywhere = find(!isSlice);
-        List<ManagedLease> leases = this.leases.get();
-        leases.forEach(lease -> lease.group().holdBack());
-        leases.forEach(ContainerRegistry::requireHeldBack);
-        if (!isRunning()) {
-            StartupSummary.log(context, leaderOnly, leases, everywhere);
-            startPolling(leases);
-        }
-    }
-
-    /** Stops polling. {@link ManagedLease} has already stopped the containers. */
-    @Override
-    public synchronized void stop() {
-        stopped.complete(null);
-    }
-
-    @Override
-    public synchronized boolean isRunning() {
-        return !stopped.isDone();
-    }
-
-    private void startPolling(List<ManagedLease> leases) {
-        Duration interval = leases.stream()
-                .map(lease -> lease.lease().settings().renewInterval())
-                .filter(renew -> renew.compareTo(LeaseRuntime.POLL_INTERVAL) < 0)
-                .min(Duration::compareTo)
-                .orElse(LeaseRuntime.POLL_INTERVAL);
-        stopped = new CompletableFuture<>();
-        if (Candidacy.isCandidate(context)) {
-            LeaseRuntime.keepProcessAlive(stopped);
-        }
-        LeaseRuntime runtime = LeaseRuntime.of(context);
-        // Two tasks, because the search for containers may block.
-        runtime.repeat(() -> leases.forEach(ManagedLease::poll), interval, stopped);
-        runtime.repeat(() -> poll(leases), interval, stopped);
-    }
-
-    private void poll(List<ManagedLease> leases) {
-        try {
-            find(false);
-            failing = false;
-        } catch (RuntimeException e) {
-            if (!failing) {
-                LOG.warn("Can't look for new listener containers; retrying", e);
-            }
-            failing = true;
-        }
-        leases.forEach(lease -> lease.group().reconcile());
     }
 
     /**
@@ -240,38 +31,19 @@ public final class ContainerRegistry
      * @param complete whether every named container has to exist
      * @return the names of the containers that follow no lease
      */
-    private synchronized Set<String> find(boolean complete) {
+    Set<String> find(List<ManagedLease> leases, boolean complete) {
         if (known == null) {
             known = sources.orderedStream().toList();
         }
-        List<ManagedLease> leases = this.leases.get();
         ContainerAssignment assignment = new ContainerAssignment(context, known, leases);
         for (ManagedLease lease : leases) {
             assignment.assign(lease, lease.listenerNames());
-            assignment.assign(lease, leaderOnly.listenersOf(lease.group().admission()));
+            assignment.assign(lease, leaderOnly.listenersOf(lease.work()));
         }
         leases.forEach(assignment::assignAvailable);
         assignment.assignDependents();
         assignment.assignLeaderContainers(leases, complete);
         assignment.apply(complete);
         return assignment.unassigned();
-    }
-
-    @Override
-    public List<String> namedFor(String name) {
-        return leases.get().stream()
-                .filter(lease -> name.isEmpty() || lease.name().equals(name))
-                .flatMap(lease -> lease.listenerNames().stream())
-                .toList();
-    }
-
-    private static void requireHeldBack(ManagedLease lease) {
-        for (ManagedContainer container : lease.group().containers()) {
-            if (container.startsByItself()) {
-                throw Refusals.listener(
-                        "'" + container.name() + "' is to follow the lease, but starts by itself.",
-                        "Let its isAutoStartup() return false, or take it out of lease.listeners.");
-            }
-        }
     }
 }

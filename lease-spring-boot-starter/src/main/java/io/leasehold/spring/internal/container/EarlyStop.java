@@ -15,13 +15,13 @@ import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
  */
 public final class EarlyStop implements SmartLifecycle {
     private final ConfigurableApplicationContext context;
-    private final ObjectProvider<ContainerRegistry> registries;
+    private final ObjectProvider<LeaseFollowers> followers;
     private volatile List<ManagedLease> closed = List.of();
     private volatile boolean running;
 
     public EarlyStop(ConfigurableApplicationContext context) {
         this.context = context;
-        this.registries = context.getBeanProvider(ContainerRegistry.class);
+        this.followers = context.getBeanProvider(LeaseFollowers.class);
     }
 
     /** After a process snapshot, Spring starts only the beans that it has stopped itself. */
@@ -44,8 +44,8 @@ public final class EarlyStop implements SmartLifecycle {
 
     private CompletableFuture<Void> closeLeases() {
         running = false;
-        ContainerRegistry registry = context.isClosed() ? null : registries.getIfUnique();
-        closed = registry == null ? List.of() : registry.closeLeases();
+        LeaseFollowers found = context.isClosed() ? null : followers.getIfUnique();
+        closed = found == null ? List.of() : found.closeLeases();
         return CompletableFuture.allOf(
                 closed.stream().map(ManagedLease::closeAsync).toArray(CompletableFuture<?>[]::new));
     }

@@ -14,6 +14,9 @@ import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import io.leasehold.spring.internal.runtime.StopTimeouts;
 import io.leasehold.spring.internal.runtime.Waits;
+import io.leasehold.spring.internal.work.LeaseJobs;
+import io.leasehold.spring.internal.work.LeaseWork;
+import io.leasehold.spring.internal.work.TermPreparation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,21 +39,38 @@ public final class ManagedLease {
     // Applications configure this logger by the name of the public type.
     private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.LeaderLifecycle");
 
+    private enum State {
+        /** The context hasn't started this object yet. */
+        NEW,
+        /** Running, but not in the election: the context is still starting, or this instance isn't a candidate. */
+        STARTED,
+        /** In the election, as the leader or as a standby. */
+        CONTENDING,
+        CLOSING,
+        /** Still closing, although the context has started again. {@link #STARTED} follows. */
+        RESTARTING,
+        CLOSED
+    }
+
     private final LeaderLease lease;
     private final List<String> listenerNames;
     private final LeaseRuntime runtime;
+    private final TermPreparation preparation;
     private final ContainerGroup group;
+    private final LeaseJobs jobs = new LeaseJobs();
     private final ApplicationContext context;
     private final LeadershipEvents events;
     private final ShutdownRenewals renewals;
     private final boolean candidate;
 
     private volatile ListenerStopPolicy onListenerStop = ListenerStopPolicy.WARN;
+    /** Changed only with this object's lock. */
+    private volatile State state = State.NEW;
+    /** Completes when the latest close has returned. */
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
+
+    private volatile boolean applicationStarted;
     private volatile @Nullable Lease surrendered;
-    private boolean closing;
-    private boolean reopenAfterClose;
-    private boolean contending;
     private long acquiredNs;
 
     public ManagedLease(
@@ -62,7 +82,8 @@ public final class ManagedLease {
         this.lease = lease;
         this.listenerNames = List.copyOf(listenerNames);
         this.runtime = LeaseRuntime.of(context);
-        this.group = new ContainerGroup(lease, startAttempts, runtime);
+        this.preparation = new TermPreparation(runtime);
+        this.group = new ContainerGroup(lease, startAttempts, preparation, runtime);
         this.context = context;
         this.candidate = Candidacy.isCandidate(context);
         this.events = new LeadershipEvents(context);
@@ -75,6 +96,14 @@ public final class ManagedLease {
 
     public ContainerGroup group() {
         return group;
+    }
+
+    public LeaseWork work() {
+        return new LeaseWork(name(), lease.keepsState(), group.admission(), jobs, runtime);
+    }
+
+    public TermPreparation preparation() {
+        return preparation;
     }
 
     public boolean isCandidate() {
@@ -102,7 +131,7 @@ public final class ManagedLease {
     public void start() {
         CompletableFuture<Void> previous;
         synchronized (this) {
-            if (isRunning() && !closing) {
+            if (isOpen()) {
                 return;
             }
             previous = closed;
@@ -117,29 +146,32 @@ public final class ManagedLease {
     }
 
     private synchronized void reopen() {
-        contending = false;
-        closing = false;
-        reopenAfterClose = false;
         closed = new CompletableFuture<>();
+        state = State.STARTED;
     }
 
     /** If a stop has outlasted the phase's timeout, this object still counts as running, and the context skips its start. */
     private synchronized void startIfSkipped() {
-        if (closing && isRunning()) {
-            reopenAfterClose = true;
-        } else if (closing) {
+        if (state == State.CLOSING) {
+            state = State.RESTARTING;
+        } else if (state == State.CLOSED) {
             reopen();
         }
     }
 
     public boolean isRunning() {
-        return !closed.isDone();
+        State current = state;
+        return current != State.NEW && current != State.CLOSED;
+    }
+
+    private boolean isOpen() {
+        return state == State.STARTED || state == State.CONTENDING;
     }
 
     public void onContextEvent(ApplicationContextEvent event) {
         renewals.onContextEvent(event);
         if (event.getApplicationContext().equals(context) && isStart(event)) {
-            group.admission().markApplicationStarted();
+            applicationStarted = true;
             // A context that restarts starts every container, even those that were held back.
             group.holdBack();
             if (event instanceof ContextStartedEvent) {
@@ -155,9 +187,9 @@ public final class ManagedLease {
     }
 
     private synchronized void contend() {
-        if (candidate && group.admission().hasApplicationStarted() && !contending && !closing && isRunning()) {
+        if (candidate && applicationStarted && state == State.STARTED) {
             lease.start();
-            contending = true;
+            state = State.CONTENDING;
         }
     }
 
@@ -179,19 +211,19 @@ public final class ManagedLease {
         acquiredNs = runtime.nowNs();
         surrendered = null;
         LeaseRuntime.runWith(context.getClassLoader(), () -> {
-            group.admission().preparation().run(term, () -> {
+            preparation.run(term, () -> {
                 group.beginTerm(term);
                 LeadershipAcquired event = new LeadershipAcquired(term.name(), term.holder(), term.epoch());
                 calls().run("a listener of LeadershipAcquired", () -> events.publish(event));
             });
-            group.admission().jobs().onTerm(term);
+            jobs.onTerm(term);
             group.startAll(term, onListenerStop);
         });
     }
 
     public void onSurrendered(Lease term, SurrenderReason reason) {
         group.beginStop();
-        group.admission().jobs().onTerm(null);
+        jobs.onTerm(null);
         surrendered = term;
         Duration held = Duration.ofNanos(runtime.nowNs() - acquiredNs);
         LeaseRuntime.runWith(context.getClassLoader(), () -> {
@@ -199,7 +231,7 @@ public final class ManagedLease {
             List<Throwable> failures = new ArrayList<>();
             calls().run("a listener of LeadershipLost", () -> failures.addAll(events.publish(event)));
             group.awaitStopped();
-            group.admission().jobs().writeRecords(term);
+            jobs.writeRecords(term);
             if (!failures.isEmpty()) {
                 IllegalStateException unconfirmed = new IllegalStateException(
                         "A listener of LeadershipLost failed, so the lease expires instead of being released");
@@ -217,12 +249,14 @@ public final class ManagedLease {
     CompletableFuture<Void> closeAsync(Executor workers) {
         CompletableFuture<Void> done;
         synchronized (this) {
-            reopenAfterClose = false;
             done = closed;
-            if (closing || !isRunning()) {
+            boolean wasOpen = isOpen();
+            if (isRunning()) {
+                state = State.CLOSING;
+            }
+            if (!wasOpen) {
                 return done;
             }
-            closing = true;
         }
         try {
             renewals.begin();
@@ -246,8 +280,10 @@ public final class ManagedLease {
 
     /** Reopens first, so that the context never sees a stopped lifecycle that then starts by itself. */
     private synchronized void finishClose(CompletableFuture<Void> done) {
-        if (reopenAfterClose) {
+        if (state == State.RESTARTING) {
             reopen();
+        } else {
+            state = State.CLOSED;
         }
         done.complete(null);
     }
@@ -275,6 +311,6 @@ public final class ManagedLease {
         }
         calls().warnOfHanging();
         group.offerIfDue();
-        group.admission().jobs().writeRecordsOn(runtime.workers());
+        jobs.writeRecordsOn(runtime.workers());
     }
 }

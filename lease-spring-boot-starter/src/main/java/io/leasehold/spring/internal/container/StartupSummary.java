@@ -40,7 +40,7 @@ final class StartupSummary {
         }
         List<String> leaderOnlyWork = new ArrayList<>();
         for (ManagedLease lease : leases) {
-            Set<String> work = new TreeSet<>(leaderOnly.methodsOf(lease.group().admission()));
+            Set<String> work = new TreeSet<>(leaderOnly.methodsOf(lease.work()));
             lease.group().containers().forEach(container -> work.add(container.name()));
             if (!work.isEmpty()) {
                 leaderOnlyWork.add("the leader of " + lease.name() + " runs " + work);

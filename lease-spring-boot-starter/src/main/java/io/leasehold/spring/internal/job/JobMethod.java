@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.work.CallLimit;
+import io.leasehold.spring.internal.work.LeaseWork;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -22,7 +22,7 @@ public record JobMethod(
         Object bean,
         Method method,
         int schedules,
-        @Nullable Supplier<Admission> lease,
+        @Nullable Supplier<LeaseWork> lease,
         @Nullable Duration catchUp,
         CallLimit limit) {
     String name() {

@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.job.JobHistory.Mode;
+import io.leasehold.spring.internal.work.LeaseWork;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +20,7 @@ final class JobScheduler implements TaskScheduler {
     /** A more frequent job would write too often, and an early run of it matters little. */
     private static final Duration SHORTEST_RECORDED_INTERVAL = Duration.ofSeconds(30);
 
-    private record Parts(Admission lease, JobHistory history, JobTask task, FirstTime first, Clock clock) {}
+    private record Parts(LeaseWork lease, JobHistory history, JobTask task, FirstTime first, Clock clock) {}
 
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
@@ -95,7 +95,7 @@ final class JobScheduler implements TaskScheduler {
         }
         return add(method, task, clock -> schedule, parts -> {
             IntervalJob job = new IntervalJob(
-                    parts.history(), parts.task(), schedule, delegate, parts.clock(), parts.lease()::isOpen);
+                    parts.history(), parts.task(), schedule, delegate, parts.clock(), parts.lease().admission()::isOpen);
             job.schedule(scheduler);
             return job;
         });
@@ -107,7 +107,7 @@ final class JobScheduler implements TaskScheduler {
             Function<Clock, Schedule> times,
             Function<Parts, ScheduledJob> withoutCatchUp) {
         JobMethod method = schedules.method();
-        Admission lease = Objects.requireNonNull(method.lease()).get();
+        LeaseWork lease = Objects.requireNonNull(method.lease()).get();
         JobTask task = new JobTask(springTask, method, lease);
         Clock clock = clockOf(task);
         Schedule schedule = times.apply(clock);
@@ -124,7 +124,7 @@ final class JobScheduler implements TaskScheduler {
                 .future();
     }
 
-    private Mode modeOf(Schedule schedule, Admission lease) {
+    private Mode modeOf(Schedule schedule, LeaseWork lease) {
         boolean isFrequent = schedule instanceof Schedule.Interval interval
                 && interval.period().compareTo(SHORTEST_RECORDED_INTERVAL) < 0;
         return records && lease.keepsState() && !isFrequent ? Mode.RECORDED : Mode.IN_MEMORY;

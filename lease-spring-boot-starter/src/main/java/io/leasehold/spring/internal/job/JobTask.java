@@ -1,6 +1,6 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.spring.internal.work.Admission;
+import io.leasehold.spring.internal.work.LeaseWork;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -22,9 +22,9 @@ final class JobTask {
 
     private final Runnable task;
     private final JobMethod job;
-    private final Admission lease;
+    private final LeaseWork lease;
 
-    JobTask(Runnable task, JobMethod job, Admission lease) {
+    JobTask(Runnable task, JobMethod job, LeaseWork lease) {
         this.task = task;
         this.job = job;
         this.lease = lease;
@@ -57,7 +57,7 @@ final class JobTask {
 
     void run(ScheduledRun run) {
         if (skips(run)) {
-            lease.countSkippedCall();
+            lease.admission().countSkippedCall();
             return;
         }
         // After the check of the lease, because a test holds the jobs back before it grants the lease.
@@ -88,7 +88,7 @@ final class JobTask {
     }
 
     private boolean isStandby() {
-        return !lease.isOpen() || lease.isEnding();
+        return !lease.admission().isOpen() || lease.admission().isEnding();
     }
 
     private @Nullable CompletableFuture<Void> endOfRunningCall() {

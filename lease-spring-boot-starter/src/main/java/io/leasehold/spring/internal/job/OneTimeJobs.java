@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.work.Admission;
+import io.leasehold.spring.internal.work.LeaseWork;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,18 +35,18 @@ final class OneTimeJobs {
     Runnable guard(Runnable task) {
         List<JobMethod> methods = List.copyOf(
                 byTaskAndBean.getOrDefault(task.toString(), Map.of()).values());
-        Admission lease = commonLease(methods);
+        LeaseWork lease = commonLease(methods);
         if (lease == null) {
             return task;
         }
-        return new JobRunnable(methods.get(0), task, () -> !lease.isOpen(), () -> {
-            if (!lease.isOpen()) {
-                lease.countSkippedCall();
+        return new JobRunnable(methods.get(0), task, () -> !lease.admission().isOpen(), () -> {
+            if (!lease.admission().isOpen()) {
+                lease.admission().countSkippedCall();
                 LOG.warn(
                         "The only run of the @LeaderOnly method {} was skipped, because this instance isn't the active"
                                 + " leader of '{}'",
                         task,
-                        lease.leaseName());
+                        lease.name());
             } else if (!lease.jobs().areHeldBack()) {
                 task.run();
             }
@@ -54,9 +54,9 @@ final class OneTimeJobs {
     }
 
     /** Beans can share a method, and a task doesn't show its bean. If their leases differ, the advice has to decide. */
-    private static @Nullable Admission commonLease(List<JobMethod> methods) {
-        List<@Nullable Admission> leases = methods.stream()
-                .<@Nullable Admission>map(
+    private static @Nullable LeaseWork commonLease(List<JobMethod> methods) {
+        List<@Nullable LeaseWork> leases = methods.stream()
+                .<@Nullable LeaseWork>map(
                         method -> method.lease() == null ? null : method.lease().get())
                 .distinct()
                 .toList();

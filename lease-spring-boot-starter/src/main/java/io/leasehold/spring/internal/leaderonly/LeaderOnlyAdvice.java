@@ -3,13 +3,13 @@ package io.leasehold.spring.internal.leaderonly;
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.work.Admission.Caller;
 import io.leasehold.spring.internal.transaction.CutOff;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.job.ExclusiveCalls;
 import io.leasehold.spring.internal.job.ScheduledRun;
+import io.leasehold.spring.internal.work.LeaseWork;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
@@ -102,12 +102,12 @@ public final class LeaderOnlyAdvice {
             return invocation.proceed();
         }
         LeaderOnlyMethod annotated = methodOf(invocation);
-        Admission admission = leases.resolve(annotated);
-        Runnable dequeue = admission.queueCall();
+        LeaseWork lease = leases.resolve(annotated);
+        Runnable dequeue = lease.admission().queueCall();
         if (dequeue == null) {
             throw notHeld(annotated);
         }
-        call.setUserAttribute(QUEUED, new Queued(admission.queuedCaller(), dequeue));
+        call.setUserAttribute(QUEUED, new Queued(lease.admission().queuedCaller(), dequeue));
         try {
             return call.proceed();
         } catch (Throwable rejected) {
@@ -118,8 +118,8 @@ public final class LeaderOnlyAdvice {
 
     private @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LeaderOnlyMethod annotated = methodOf(invocation);
-        Admission admission = leases.resolve(annotated);
-        if (!begin(invocation, annotated, admission)) {
+        LeaseWork lease = leases.resolve(annotated);
+        if (!begin(invocation, annotated, lease)) {
             return skip(invocation);
         }
         try {
@@ -128,24 +128,24 @@ public final class LeaderOnlyAdvice {
                 CutOff.noteCallersTransaction(invocation);
             }
             return exclusive.computeIfAbsent(annotated, LeaderOnlyMethod::isExclusive)
-                    ? runAlone(term, invocation, annotated, admission)
+                    ? runAlone(term, invocation, annotated, lease)
                     : run(term, invocation);
         } finally {
-            admission.endCall();
+            lease.admission().endCall();
         }
     }
 
     private @Nullable Object runAlone(
-            Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, Admission admission) throws Throwable {
+            Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease) throws Throwable {
         ScheduledRun run = ScheduledRun.of(invocation);
         JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated);
         try {
             if (run == null || run.waitsForOtherRun()) {
-                if (!permit.acquire(admission.runtime())) {
+                if (!permit.acquire(lease.runtime())) {
                     throw notHeld(annotated);
                 }
             } else if (!permit.tryAcquire(run::yieldTo)) {
-                admission.countSkippedCall();
+                lease.admission().countSkippedCall();
                 return skip(invocation);
             }
             return run(term, invocation);
@@ -167,12 +167,12 @@ public final class LeaderOnlyAdvice {
     }
 
     /** Returns false if the call is skipped. A call of other work throws instead, or that work would be acknowledged without it. */
-    private boolean begin(MethodInvocation invocation, LeaderOnlyMethod annotated, Admission admission) {
+    private boolean begin(MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease) {
         Queued queued =
                 invocation instanceof ProxyMethodInvocation call ? (Queued) call.getUserAttribute(QUEUED) : null;
-        Caller caller = queued == null ? callerOf(invocation, annotated, admission) : queued.caller;
+        Caller caller = queued == null ? callerOf(invocation, annotated, lease) : queued.caller;
         try {
-            if (admission.beginCall(caller, annotated, registry.limitOf(annotated))) {
+            if (lease.admission().beginCall(caller, annotated, registry.limitOf(annotated))) {
                 return true;
             }
         } finally {
@@ -183,7 +183,7 @@ public final class LeaderOnlyAdvice {
         if (caller == Caller.WORK || queued != null || LeaderContext.current().isAtWork()) {
             throw notHeld(annotated);
         }
-        admission.countSkippedCall();
+        lease.admission().countSkippedCall();
         annotated.requireSkippable();
         if (caller != Caller.SCHEDULER && warned.add(annotated)) {
             LOG.warn(
@@ -192,13 +192,13 @@ public final class LeaderOnlyAdvice {
                             + " task wrapped with ListenerContainer.partOfWork, or a listener of LeadershipAcquired. This"
                             + " is logged once for each method",
                     annotated,
-                    admission.leaseName());
+                    lease.name());
         }
         return false;
     }
 
-    private Caller callerOf(MethodInvocation invocation, LeaderOnlyMethod annotated, Admission admission) {
-        if (LeaderContext.current().worksFor(admission.leaseName()) || registry.handlesMessages(annotated)) {
+    private Caller callerOf(MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease) {
+        if (LeaderContext.current().worksFor(lease.name()) || registry.handlesMessages(annotated)) {
             return Caller.WORK;
         }
         return ScheduledRun.of(invocation) == null ? Caller.UNKNOWN : Caller.SCHEDULER;
@@ -224,8 +224,8 @@ public final class LeaderOnlyAdvice {
             return invocation.proceed();
         }
         // Without a term, an advice has moved the call to another thread.
-        Admission admission = leases.resolve(annotated);
-        if (term != null || !admission.beginCall(Caller.WORK, annotated, registry.limitOf(annotated))) {
+        LeaseWork lease = leases.resolve(annotated);
+        if (term != null || !lease.admission().beginCall(Caller.WORK, annotated, registry.limitOf(annotated))) {
             throw notHeld(annotated);
         }
         if (run != null) {
@@ -234,7 +234,7 @@ public final class LeaderOnlyAdvice {
         try {
             return invocation.proceed();
         } finally {
-            admission.endCall();
+            lease.admission().endCall();
         }
     }
 
@@ -254,7 +254,7 @@ public final class LeaderOnlyAdvice {
         LeaderContext.current().markIncomplete();
         return new NotHolderException(
                 "The @LeaderOnly method " + method + " was called while this process does not hold the lease '"
-                        + leases.resolve(method).leaseName() + "'");
+                        + leases.resolve(method).name() + "'");
     }
 
     private static LeaderOnlyMethod methodOf(MethodInvocation invocation) {

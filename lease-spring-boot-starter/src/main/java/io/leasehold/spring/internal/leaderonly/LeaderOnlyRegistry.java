@@ -2,11 +2,11 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.internal.Accessor;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.listener.AsyncListeners;
 import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
 import io.leasehold.spring.internal.leaderonly.MessageSources.Follower;
+import io.leasehold.spring.internal.work.LeaseWork;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -73,7 +73,7 @@ public final class LeaderOnlyRegistry {
     }
 
     /** The names of the containers that follow a lease because of an annotation. */
-    public List<String> listenersOf(Admission lease) {
+    public List<String> listenersOf(LeaseWork lease) {
         return sources.followers().stream()
                 .filter(follower -> lease.equals(leaseOf(follower)))
                 .map(Follower::container)
@@ -81,7 +81,7 @@ public final class LeaderOnlyRegistry {
     }
 
     /** The names of the advised methods that follow a lease. */
-    public List<String> methodsOf(Admission lease) {
+    public List<String> methodsOf(LeaseWork lease) {
         return methods.keySet().stream()
                 .filter(method -> lease.equals(leases.resolve(method)))
                 .map(LeaderOnlyMethod::shortName)
@@ -93,7 +93,7 @@ public final class LeaderOnlyRegistry {
         return scheduledEverywhere.stream().map(LeaderOnlyMethod::shortName).toList();
     }
 
-    private Admission leaseOf(Follower follower) {
+    private LeaseWork leaseOf(Follower follower) {
         return leases.resolve("the listener '" + follower.container() + "'", follower.lease());
     }
 

@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.listener.Refusals;
+import io.leasehold.spring.internal.work.LeaseWork;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,18 +10,18 @@ import java.util.function.Supplier;
 
 /** Resolves the lease that a {@link LeaderOnly} annotation names. Thread-safe. */
 public final class LeaseResolver {
-    private final Supplier<List<Admission>> leases;
-    private final Map<LeaderOnlyMethod, Admission> resolved = new ConcurrentHashMap<>();
+    private final Supplier<List<LeaseWork>> leases;
+    private final Map<LeaderOnlyMethod, LeaseWork> resolved = new ConcurrentHashMap<>();
 
-    public LeaseResolver(Supplier<List<Admission>> leases) {
+    public LeaseResolver(Supplier<List<LeaseWork>> leases) {
         this.leases = leases;
     }
 
-    public List<Admission> all() {
+    public List<LeaseWork> all() {
         return leases.get();
     }
 
-    Admission resolve(LeaderOnlyMethod method) {
+    LeaseWork resolve(LeaderOnlyMethod method) {
         return resolved.computeIfAbsent(method, called -> {
             LeaderOnly annotation = called.annotation();
             return resolve(called.toString(), annotation == null ? "" : annotation.value());
@@ -32,10 +32,10 @@ public final class LeaseResolver {
      * @param where the annotated element, for the error message
      * @param name the lease's name; empty for the only lease
      */
-    Admission resolve(String where, String name) {
-        List<Admission> all = all();
-        List<Admission> matching = all.stream()
-                .filter(each -> name.isEmpty() || each.leaseName().equals(name))
+    LeaseWork resolve(String where, String name) {
+        List<LeaseWork> all = all();
+        List<LeaseWork> matching = all.stream()
+                .filter(each -> name.isEmpty() || each.name().equals(name))
                 .toList();
         if (all.isEmpty()) {
             throw Refusals.listener(
@@ -47,7 +47,7 @@ public final class LeaseResolver {
                     "@LeaderOnly on " + where
                             + (name.isEmpty() ? " names no lease" : " names the lease '" + name + "'")
                             + ", and the leases are "
-                            + all.stream().map(Admission::leaseName).toList()
+                            + all.stream().map(LeaseWork::name).toList()
                             + ".",
                     "Let it name one of them.");
         }

@@ -1,10 +1,10 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.job.JobMethod;
+import io.leasehold.spring.internal.work.LeaseWork;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;
@@ -137,12 +137,12 @@ final class ScheduledMethods {
         configurer.adviseAll();
     }
 
-    private Admission leaseOf(LeaderOnlyMethod method) {
-        Admission lease = leases.resolve(method);
+    private LeaseWork leaseOf(LeaderOnlyMethod method) {
+        LeaseWork lease = leases.resolve(method);
         if (catchUps.containsKey(method) && !lease.keepsState()) {
             throw new LeaseConfigurationException(
                     "The catchUp of @LeaderOnly on " + method + " keeps the job's record in the state, and the lease '"
-                            + lease.leaseName() + "' has none.",
+                            + lease.name() + "' has none.",
                     "Set lease.state.store to a store, or remove catchUp.");
         }
         return lease;

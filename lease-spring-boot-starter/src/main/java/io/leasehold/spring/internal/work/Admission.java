@@ -44,9 +44,7 @@ public final class Admission {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     private final String leaseName;
-    private final boolean keepsState;
     private final BooleanSupplier handlesMessages;
-    private final LeaseJobs jobs = new LeaseJobs();
     private final InFlight calls = new InFlight();
 
     /** The calls that aren't {@linkplain LeaderContext#isLate() late}. */
@@ -64,20 +62,13 @@ public final class Admission {
     /** The work of the latest term. No term begins while work of an earlier one is running. */
     private volatile @Nullable TermWork work;
 
-    private volatile boolean applicationStarted;
-
     /** @param handlesMessages whether a container of the lease is handling a message */
-    public Admission(String leaseName, boolean keepsState, BooleanSupplier handlesMessages, LeaseRuntime runtime) {
+    public Admission(String leaseName, BooleanSupplier handlesMessages, TermPreparation preparation, LeaseRuntime runtime) {
         this.leaseName = leaseName;
-        this.keepsState = keepsState;
         this.handlesMessages = handlesMessages;
         this.runtime = runtime;
         this.running = new RunningCalls(leaseName, runtime::nowNs);
-        this.preparation = new TermPreparation(runtime);
-    }
-
-    public boolean keepsState() {
-        return keepsState;
+        this.preparation = preparation;
     }
 
     /** The admitted messages and calls, with their ages. */
@@ -85,34 +76,9 @@ public final class Admission {
         return running;
     }
 
-    public LeaseJobs jobs() {
-        return jobs;
-    }
-
-    public LeaseRuntime runtime() {
-        return runtime;
-    }
-
-    public String leaseName() {
-        return leaseName;
-    }
-
-    public TermPreparation preparation() {
-        return preparation;
-    }
-
     /** Adds a listener that gets the term before each message and each call, on the thread of that work. */
     public void onWork(Consumer<Lease> listener) {
         onWork.add(listener);
-    }
-
-    public void markApplicationStarted() {
-        applicationStarted = true;
-    }
-
-    /** Whether the context has finished its first start. The lease doesn't join the election before that. */
-    public boolean hasApplicationStarted() {
-        return applicationStarted;
     }
 
     public void open(Lease begun) {

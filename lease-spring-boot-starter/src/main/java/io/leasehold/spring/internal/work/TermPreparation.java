@@ -27,7 +27,7 @@ public final class TermPreparation {
     private volatile @Nullable Pending pending;
     private volatile Duration timeout = Duration.ofSeconds(10);
 
-    TermPreparation(LeaseRuntime runtime) {
+    public TermPreparation(LeaseRuntime runtime) {
         this.runtime = runtime;
     }
 

@@ -34,7 +34,7 @@ class AdmissionTest {
     private final LeaderLease lease = new LeaderLease(Replica.SETTINGS, MemoryStores.lease(), null);
     private final GenericApplicationContext context = new GenericApplicationContext();
     private final ContainerGroup listeners =
-            new ContainerGroup(lease, 1, TestClock.running().runtime(Runnable::run));
+            Groups.create(lease, 1, TestClock.running().runtime(Runnable::run));
 
     @BeforeEach
     void lead() {
@@ -78,7 +78,7 @@ class AdmissionTest {
         await().until(draining::isHeld);
         Lease term = draining.current().orElseThrow();
         ContainerGroup followers =
-                new ContainerGroup(draining, 1, TestClock.running().runtime(Runnable::run));
+                Groups.create(draining, 1, TestClock.running().runtime(Runnable::run));
         followers.beginTerm(term);
         ListenerContainer container = new ListenerContainer("orders", new FakeContainer("orders"));
         Internals.adapterOf(container).gate().join(followers);
@@ -114,7 +114,7 @@ class AdmissionTest {
             draining.start();
             await().until(() -> draining.isHeld() && draining.counts().acquired() == 1);
             ContainerGroup group =
-                    new ContainerGroup(draining, 1, TestClock.running().runtime(Runnable::run));
+                    Groups.create(draining, 1, TestClock.running().runtime(Runnable::run));
             group.beginTerm(draining.current().orElseThrow());
             ContainerAdapter container =
                     Internals.adapterOf(new ListenerContainer("orders", new FakeContainer("orders")));

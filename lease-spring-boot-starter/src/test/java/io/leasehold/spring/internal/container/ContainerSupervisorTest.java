@@ -62,7 +62,7 @@ class ContainerSupervisorTest {
         }
     };
     private final TestClock clock = TestClock.stopped();
-    private final ContainerGroup group = new ContainerGroup(lease, 3, clock.runtime(Runnable::run));
+    private final ContainerGroup group = Groups.create(lease, 3, clock.runtime(Runnable::run));
     private Lease term;
 
     @BeforeEach

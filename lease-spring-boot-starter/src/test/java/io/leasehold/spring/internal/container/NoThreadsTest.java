@@ -38,7 +38,7 @@ class NoThreadsTest {
     @Test
     void theNextPollStopsAContainerThatRunsOnAStandby() {
         FakeContainer container = new FakeContainer("orders");
-        ContainerGroup group = new ContainerGroup(lease, 1, TestClock.stopped().runtime(workers));
+        ContainerGroup group = Groups.create(lease, 1, TestClock.stopped().runtime(workers));
         group.add(Internals.adapterOf(new ListenerContainer("orders", container)));
         container.start();
         assertThatCode(group::reconcile).doesNotThrowAnyException();

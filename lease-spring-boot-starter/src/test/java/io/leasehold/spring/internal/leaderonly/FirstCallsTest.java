@@ -198,8 +198,6 @@ class FirstCallsTest {
             }));
         });
         Internals.managedLeaseOf(replica.context().getBean(LeaderLifecycle.class))
-                .group()
-                .admission()
                 .preparation()
                 .setTimeout(timeout);
         await().until(() -> calls.contains("listener"));

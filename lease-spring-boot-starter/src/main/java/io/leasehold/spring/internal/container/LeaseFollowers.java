@@ -1,0 +1,213 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.internal.runtime.Candidacy;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.listener.NamedListeners;
+import io.leasehold.spring.internal.listener.Refusals;
+import io.leasehold.spring.internal.runtime.TestSlice;
+import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
+import io.leasehold.store.LeaseConfigurationException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.Ordered;
+
+/**
+ * The bean that follows the context's lifecycle for all leases. It runs in the first phase, to hold the containers back before the
+ * context can start them. It then polls the leases about once a second, and closes them when the context closes. Thread-safe.
+ */
+public final class LeaseFollowers
+        implements SmartLifecycle,
+                SmartInitializingSingleton,
+                ApplicationListener<ApplicationContextEvent>,
+                Ordered,
+                NamedListeners {
+    /** Runs before scheduled methods, which start on the same context event. */
+    public static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseFollowers.class);
+
+    private final ApplicationContext context;
+    private final LeaderOnlyRegistry leaderOnly;
+    private final Supplier<List<ManagedLease>> leases;
+    private final ContainerRegistry registry;
+    private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
+    private boolean failing;
+    private Duration electionTimeout = Duration.ofSeconds(3);
+
+    /**
+     * Also creates the lazy beans whose listeners follow a lease. The leases are resolved early only for such a bean. The sources
+     * are resolved when all singletons exist.
+     */
+    public LeaseFollowers(
+            ApplicationContext context,
+            LeaderOnlyRegistry leaderOnly,
+            Supplier<List<ManagedLease>> leases,
+            ObjectProvider<ListenerSource> sources) {
+        this.context = context;
+        this.leaderOnly = leaderOnly;
+        this.leases = leases;
+        this.registry = new ContainerRegistry(context, leaderOnly, sources);
+        new LazyListeners((ConfigurableListableBeanFactory) context.getAutowireCapableBeanFactory(), leases).create();
+    }
+
+    /** Sets how long the start of the context waits for the election. */
+    public void setElectionTimeout(Duration timeout) {
+        electionTimeout = timeout;
+    }
+
+    /** Holds back the containers that already exist, because some of them start in the first phase too. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        ContextHierarchy.checkAncestors(context);
+        leaderOnly.findSources(false);
+        find(false);
+        leases.get().forEach(lease -> lease.group().holdBack());
+    }
+
+    @Override
+    public int getOrder() {
+        return ORDER;
+    }
+
+    /** The context has to wait for this listener. */
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationContextEvent event) {
+        if (!event.getApplicationContext().equals(context)) {
+            if (event instanceof ContextRefreshedEvent) {
+                ContextHierarchy.checkChild(event.getApplicationContext());
+            }
+            return;
+        }
+        if (event instanceof ContextClosedEvent) {
+            closeLeases();
+        } else if (ManagedLease.isStart(event) && Candidacy.isCandidate(context)) {
+            FirstElection.await(context, leases.get(), electionTimeout);
+        }
+    }
+
+    /**
+     * Begins to close all leases, and waits until their terms are ending and their containers have begun to stop. The context would
+     * stop the containers next, and a container reports the end of its work only to the caller that stopped it. The context may also
+     * interrupt work, which counts as cut off only if its term is ending.
+     *
+     * @return the leases that were running
+     */
+    List<ManagedLease> closeLeases() {
+        List<ManagedLease> leases =
+                this.leases.get().stream().filter(ManagedLease::isRunning).toList();
+        for (ManagedLease lease : leases) {
+            Future<Void> unused = lease.closeAsync();
+        }
+        leases.forEach(ManagedLease::awaitStopping);
+        return leases;
+    }
+
+    /** Before everything else, so that no container has been started yet. */
+    @Override
+    public int getPhase() {
+        return Integer.MIN_VALUE;
+    }
+
+    /**
+     * Holds the containers back.
+     *
+     * @throws LeaseConfigurationException if a name matches nothing, or a bean would start by itself
+     */
+    @Override
+    public synchronized void start() {
+        leaderOnly.findSources(true);
+        boolean isSlice = context.getBeanNamesForType(TestSlice.class, false, false).length > 0;
+        Set<String> everywhere = find(!isSlice);
+        List<ManagedLease> leases = this.leases.get();
+        leases.forEach(lease -> lease.group().holdBack());
+        leases.forEach(LeaseFollowers::requireHeldBack);
+        if (!isRunning()) {
+            StartupSummary.log(context, leaderOnly, leases, everywhere);
+            startPolling(leases);
+        }
+    }
+
+    /** Stops polling. {@link ManagedLease} has already stopped the containers. */
+    @Override
+    public synchronized void stop() {
+        stopped.complete(null);
+    }
+
+    @Override
+    public synchronized boolean isRunning() {
+        return !stopped.isDone();
+    }
+
+    private void startPolling(List<ManagedLease> leases) {
+        Duration interval = leases.stream()
+                .map(lease -> lease.lease().settings().renewInterval())
+                .filter(renew -> renew.compareTo(LeaseRuntime.POLL_INTERVAL) < 0)
+                .min(Duration::compareTo)
+                .orElse(LeaseRuntime.POLL_INTERVAL);
+        stopped = new CompletableFuture<>();
+        if (Candidacy.isCandidate(context)) {
+            LeaseRuntime.keepProcessAlive(stopped);
+        }
+        LeaseRuntime runtime = LeaseRuntime.of(context);
+        // Two tasks, because the search for containers may block.
+        runtime.repeat(() -> leases.forEach(ManagedLease::poll), interval, stopped);
+        runtime.repeat(() -> poll(leases), interval, stopped);
+    }
+
+    private void poll(List<ManagedLease> leases) {
+        try {
+            find(false);
+            failing = false;
+        } catch (RuntimeException e) {
+            if (!failing) {
+                LOG.warn("Can't look for new listener containers; retrying", e);
+            }
+            failing = true;
+        }
+        leases.forEach(lease -> lease.group().reconcile());
+    }
+
+    private synchronized Set<String> find(boolean complete) {
+        return registry.find(leases.get(), complete);
+    }
+
+    @Override
+    public List<String> namedFor(String name) {
+        return leases.get().stream()
+                .filter(lease -> name.isEmpty() || lease.name().equals(name))
+                .flatMap(lease -> lease.listenerNames().stream())
+                .toList();
+    }
+
+    private static void requireHeldBack(ManagedLease lease) {
+        for (ManagedContainer container : lease.group().containers()) {
+            if (container.startsByItself()) {
+                throw Refusals.listener(
+                        "'" + container.name() + "' is to follow the lease, but starts by itself.",
+                        "Let its isAutoStartup() return false, or take it out of lease.listeners.");
+            }
+        }
+    }
+}
