@@ -32,7 +32,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.util.StringUtils;
 
-/** Checks every code block of the manual. Only shell commands and output aren't checked here. */
+/** Checks every code block of the manual. Only shell commands, output and diagrams aren't checked here. */
 @ExtendWith(OutputCaptureExtension.class)
 class CodeBlocksTest {
     private static final String UNKNOWN_KEY = "Did you mean";
@@ -51,7 +51,7 @@ class CodeBlocksTest {
     void everyBlockHasAKnownLanguage() {
         assertThat(Manual.pages().stream().flatMap(Page::blocks))
                 .allSatisfy(block -> assertThat(block.language())
-                        .isIn("java", "yaml", "sql", "json", "xml", "groovy", "shell", "text"));
+                        .isIn("java", "yaml", "sql", "json", "xml", "groovy", "shell", "text", "mermaid"));
     }
 
     static Stream<Block> javaBlocks() {

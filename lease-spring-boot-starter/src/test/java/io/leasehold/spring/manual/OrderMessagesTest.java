@@ -6,10 +6,13 @@ import static org.awaitility.Awaitility.await;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.spring.test.TestLease;
 import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.leasehold.spring.transaction.PatientFencingCheck;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +22,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -49,6 +53,64 @@ class OrderMessagesTest {
                     assertThat(pubSub.deliver("orders", TEA)).isEqualTo("nack");
                     assertThat(saved).containsExactly(new Order(1, "tea"));
                 });
+    }
+
+    @Test
+    void theFileLeaseMovesTheContainerToTheStandby(@TempDir Path directory) {
+        MockPubSub ofStandby = new MockPubSub();
+        TestClock clock = TestClock.running();
+        ApplicationContextRunner instance = withFileLease(directory).withInitializer(clock::applyTo);
+
+        instance.withBean(PubSubTemplate.class, () -> pubSub.template).run(leader -> {
+            await().until(() -> pubSub.open().contains("orders"));
+            instance.withBean(PubSubTemplate.class, () -> ofStandby.template).run(standby -> {
+                assertThat(scrape(standby)).contains("lease_role{name=\"orders\"} 0.0");
+                assertThat(ofStandby.open()).isEmpty();
+
+                leader.getBean(LeaderLifecycle.class).stop();
+
+                assertThat(pubSub.open()).isEmpty();
+                clock.advanceUntilHeld(standby.getBean(LeaderLease.class));
+                await().until(() -> ofStandby.open().contains("orders"));
+                assertThat(ofStandby.deliver("orders", TEA)).isEqualTo("ack");
+                assertThat(scrape(standby)).contains("lease_role{name=\"orders\"} 1.0");
+            });
+        });
+    }
+
+    @Test
+    void theGaugeRisesIfTheLeaseFileIsUnreadable(@TempDir Path directory) {
+        TestClock clock = TestClock.stopped();
+        withFileLease(directory)
+                .withInitializer(clock::applyTo)
+                .withBean(PubSubTemplate.class, () -> pubSub.template)
+                .run(leader -> {
+                    await().until(() -> pubSub.open().contains("orders"));
+                    assertThat(scrape(leader)).contains("lease_renew_unverified{name=\"orders\"} 0.0");
+
+                    Files.writeString(directory.resolve("term-1.json"), "damaged");
+                    clock.advance(leader.getBean(LeaderLease.class).settings().renewInterval());
+                    clock.advanceUntil(
+                            Duration.ofSeconds(1),
+                            () -> scrape(leader).contains("lease_renew_unverified{name=\"orders\"} 1.0"));
+
+                    assertThat(pubSub.deliver("orders", TEA)).isEqualTo("ack");
+                });
+    }
+
+    /** The README's first example, in another directory. */
+    private static ApplicationContextRunner withFileLease(Path directory) {
+        return Applications.configured(
+                        Applications.with(
+                                "micrometer.metrics.autoconfigure.MetricsAutoConfiguration",
+                                "micrometer.metrics.autoconfigure.export.prometheus"),
+                        Manual.readme().code("yaml", "file:").replace("/mnt/shared/orders", directory.toString()))
+                .withBean(OrderStore.class, () -> order -> {})
+                .withUserConfiguration(OrderMessages.class);
+    }
+
+    private static String scrape(ApplicationContext context) {
+        return context.getBean(PrometheusMeterRegistry.class).scrape();
     }
 
     @Test

@@ -17,7 +17,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.dao.DuplicateKeyException;
 
-/** The README's first example, with its configuration and its table. */
+/** The README's job, with its configuration and its table. */
 @ExtendWith(OutputCaptureExtension.class)
 class OrderReaderTest {
     private final List<Order> feed = new ArrayList<>(List.of(new Order(1, "tea"), new Order(2, "milk")));
