@@ -136,7 +136,8 @@ public final class LeaderLease implements AutoCloseable {
      */
     public synchronized void disableCrashDetection() {
         if (isStarted()) {
-            throw new IllegalStateException("Lease " + settings.name() + " is started; disable crash detection before");
+            throw new IllegalStateException("Lease " + settings.name()
+                    + " has already started; disable crash detection before start()");
         }
         crashDetectors.disable();
     }
@@ -211,7 +212,7 @@ public final class LeaderLease implements AutoCloseable {
      */
     public void rest(Duration time) {
         if (time.isNegative() || time.compareTo(LONGEST_REST) > 0) {
-            throw new IllegalArgumentException("A rest of " + time + " isn't possible. Choose from 0 to 365 days");
+            throw new IllegalArgumentException("Invalid rest period " + time + ". Choose from 0 to 365 days");
         }
         memory.rest(scheduler.clock(), time);
         if (time.isZero()) {
@@ -336,15 +337,16 @@ public final class LeaderLease implements AutoCloseable {
         now.election().close();
         if (!listeners.isCalling() && !now.awaitFinish()) {
             LOG.warn(
-                    "Lease {}: the lease store or a listener is still busy at the close; the lease is {}",
+                    "Lease {}: closed while the lease store or a listener is still busy; the lease is {}",
                     settings.name(),
-                    now.election().lease() == null ? "not held" : "left to run out");
+                    now.election().lease() == null ? "not held" : "left to expire");
         }
     }
 
     private void requireNotStarted(String what) {
         if (isStarted()) {
-            throw new IllegalStateException("Lease " + settings.name() + " is started; add " + what + " before");
+            throw new IllegalStateException("Lease " + settings.name() + " has already started; add " + what
+                    + " before start()");
         }
     }
 

@@ -216,7 +216,8 @@ public record LeaseSettings(
             throw Refusals.setting(
                     setting,
                     "'" + printable(value) + "'",
-                    "it must have 1 to " + MAX_TEXT + " characters, not only blanks, and no control characters",
+                    "it must have 1 to " + MAX_TEXT
+                            + " characters, must not be blank, and must not contain control characters",
                     "Choose a short plain text.");
         }
     }

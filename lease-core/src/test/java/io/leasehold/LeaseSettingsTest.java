@@ -241,7 +241,8 @@ class LeaseSettingsTest {
                 .isInstanceOfSatisfying(
                         LeaseConfigurationException.class,
                         e -> assertThat(e.setting()).isEqualTo("name"))
-                .hasMessageContaining("it must have 1 to 200 characters, not only blanks, and no control characters")
+                .hasMessageContaining("it must have 1 to 200 characters, must not be blank")
+                .hasMessageContaining("must not contain control characters")
                 .satisfies(
                         e -> assertThat(String.valueOf(e.getMessage()).chars()).noneMatch(Character::isISOControl));
     }

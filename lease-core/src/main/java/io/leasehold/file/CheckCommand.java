@@ -101,7 +101,7 @@ final class CheckCommand {
         Mount mount = Mount.of(path);
         attempt("file system" + (mount == null ? "" : " " + mount.type()), () -> warning(mount));
         attempt("exclusive creation", () -> {
-            require(!isCreated(first), "creates a file that is there already");
+            require(!isCreated(first), "creates a file that already exists");
             return null;
         });
         attempt("hard links", () -> tryLinks(first));
@@ -150,15 +150,15 @@ final class CheckCommand {
         try {
             FILES.link(name, existing);
         } catch (IOException | UnsupportedOperationException e) {
-            return "There are none. A crash during a claim can leave a file that nobody can read, and then others wait for"
-                    + " the ttl. To avoid that, use a file system with hard links.";
+            return "Not supported. A crash during a claim can leave an unreadable file, and other instances then wait"
+                    + " for the ttl. To avoid that, use a file system with hard links.";
         }
         try {
             FILES.link(name, existing);
         } catch (FileAlreadyExistsException e) {
             return null;
         }
-        throw unsuitable("links a name that is there already");
+        throw unsuitable("creates a link under a name that already exists");
     }
 
     private @Nullable String tryChildProcess(Path first) throws IOException, InterruptedException {
@@ -173,8 +173,8 @@ final class CheckCommand {
                         answer.toString())
                 .inheritIO()
                 .start();
-        require(other.waitFor() == 0, "doesn't show another process what this one has written");
-        require(isListed(answer) && !isCreated(answer), "doesn't show this process what another one has written");
+        require(other.waitFor() == 0, "hides this process's writes from another process");
+        require(isListed(answer) && !isCreated(answer), "hides another process's writes from this process");
         return null;
     }
 
@@ -228,7 +228,7 @@ final class CheckCommand {
             fail(what, known != null ? known : unsuitable("fails with " + e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            fail(what, unsuitable("was not tried to the end"));
+            fail(what, unsuitable("wasn't fully checked, because the check was interrupted"));
         }
     }
 

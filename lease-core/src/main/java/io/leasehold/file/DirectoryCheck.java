@@ -40,9 +40,8 @@ final class DirectoryCheck {
     static Path requireAbsolute(Path path) {
         if (!path.isAbsolute()) {
             throw new LeaseConfigurationException(
-                    path + " is a relative path. For this process it is "
-                            + path.toAbsolutePath().normalize()
-                            + ", for an instance that is started in another directory it is another place.",
+                    path + " is a relative path. It resolves to " + path.toAbsolutePath().normalize()
+                            + " here, but differently for an instance with another working directory.",
                     "Use the absolute path of the directory that all instances share.",
                     null);
         }
@@ -61,7 +60,7 @@ final class DirectoryCheck {
             }
             // The logger isn't a static field, because CheckCommand uses this class without SLF4J.
             LoggerFactory.getLogger(DirectoryCheck.class)
-                    .warn("{} cannot be checked now; the lease waits until it can be used", path, e);
+                    .warn("Can't check {} now; the election waits until it is accessible", path, e);
         }
     }
 
@@ -170,7 +169,7 @@ final class DirectoryCheck {
             requireReachable();
             throw unsuitable(
                     "does not exist",
-                    "Create it, or mount the volume that it is on; the option to create it is off"
+                    "Create it, or mount the volume that it is on. Automatic creation is disabled"
                             + " (lease.file.create=false).",
                     null);
         }
@@ -183,9 +182,9 @@ final class DirectoryCheck {
             return unsuitable(
                     "cannot be used by user " + System.getProperty("user.name") + ", " + denied.getFile()
                             + " denies access",
-                    "Give this user the right to read and write it, or make it and its files group-writable"
-                            + " (option group-access) where the instances run as different users. If their primary groups differ,"
-                            + " the directory also needs the setgid bit (chmod g+s).",
+                    "Give this user read and write permission. If the instances run as different users, make the"
+                            + " directory and its files group-writable (option group-access). If their primary groups"
+                            + " differ, the directory also needs the setgid bit (chmod g+s).",
                     e);
         }
         if (e instanceof WrongDirectoryException wrong) {
@@ -229,7 +228,7 @@ final class DirectoryCheck {
         if (visible != null && !Files.isExecutable(visible)) {
             throw unsuitable(
                     "cannot be used by user " + System.getProperty("user.name") + ", " + visible + " denies access",
-                    "Give this user the right to enter " + visible + ".",
+                    "Give this user permission to enter " + visible + ".",
                     null);
         }
     }

@@ -54,7 +54,7 @@ final class DirectoryWatcher {
             }
             return shared.subscribe(directory, new Subscriber(names, onChange));
         } catch (IOException | UnsupportedOperationException e) {
-            LOG.info("{} cannot be watched; it is looked at every renew interval", directory, e);
+            LOG.info("Can't watch {}; polling every renew interval instead", directory, e);
             if (shared != null) {
                 shared.endIfUnused();
             }
@@ -103,7 +103,7 @@ final class DirectoryWatcher {
         try {
             service.close();
         } catch (IOException e) {
-            LOG.warn("A watch that is no longer used could not be closed", e);
+            LOG.warn("Can't close an unused directory watch", e);
         }
     }
 
@@ -115,7 +115,7 @@ final class DirectoryWatcher {
         } catch (ClosedWatchServiceException e) {
             return false;
         } catch (InterruptedException e) {
-            LOG.debug("An interrupt does not end the watch: all leases would be without notices", e);
+            LOG.debug("Ignoring an interrupt, because all leases share this directory watcher", e);
             return true;
         }
     }
@@ -138,7 +138,7 @@ final class DirectoryWatcher {
         try {
             subscriber.onChange.run();
         } catch (RuntimeException | Error e) {
-            LOG.warn("A notice of a changed directory failed; the directory is looked at every renew interval", e);
+            LOG.warn("Can't handle a directory change notification; polling every renew interval continues", e);
         }
     }
 

@@ -130,7 +130,7 @@ final class EpochDirectory {
                 String name = file(epoch).toString();
                 if (!reported.equals(name)) {
                     reported = name;
-                    LOG.warn("{} is ignored: no term can have that number yet. Delete the file.", name);
+                    LOG.warn("Ignoring {}, because its epoch is implausibly high. Delete the file.", name);
                 }
                 return epochs.headSet(epoch, false);
             }
@@ -287,7 +287,7 @@ final class EpochDirectory {
             files.sync(parent);
         } catch (AccessDeniedException e) {
             LOG.warn(
-                    "{} may not be read, so it is not known whether {} would outlive a power failure now",
+                    "No permission to read and sync {}, so {} may not survive a power failure",
                     parent,
                     directory,
                     e);

@@ -190,7 +190,7 @@ public final class FileLeaseStore implements LeaseStore {
         try {
             identity = directory.identity();
             if (isOtherDirectory(identity) || (read.finding() != Finding.OWN && !isSameDirectory(expected))) {
-                throw new LeaseStoreException(directory.path() + " isn't the directory that the lease was claimed in");
+                throw new LeaseStoreException(directory.path() + " isn't the directory in which the lease was claimed");
             }
             knownIdentity = identity;
             return prepared(expected, read, identity);
@@ -268,11 +268,11 @@ public final class FileLeaseStore implements LeaseStore {
             if (!reported.equals(text)) {
                 reported = text;
                 LOG.warn(
-                        "{} cannot be relied on ({}); its epoch counts, and it may be taken over once it has not changed"
-                                + " for the longest ttl known{}",
+                        "{} is invalid ({}). Its epoch still counts, and the lease can be taken over once the file has"
+                                + " been unchanged for the longest known ttl{}",
                         directory.file(epoch),
                         e.getMessage(),
-                        isCopy ? ". Stop every instance that still uses the original, or two will lead" : "");
+                        isCopy ? ". Stop every instance that still uses the original, or two instances will lead" : "");
             }
             return new LeaseSnapshot(id, epoch, text, null, longestTtlBelow(epoch));
         }
@@ -324,7 +324,7 @@ public final class FileLeaseStore implements LeaseStore {
     }
 
     private LeaseStoreException writeFailure(LeaseRecord next, IOException cause) {
-        return failure("may or may not have been written, epoch " + next.epoch(), cause);
+        return failure("may or may not have been written for epoch " + next.epoch(), cause);
     }
 
     private LeaseStoreException failure(String what, IOException cause) {

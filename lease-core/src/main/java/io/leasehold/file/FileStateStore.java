@@ -226,11 +226,10 @@ public final class FileStateStore implements StateStore {
     private WrongDirectoryException mismatch(@Nullable String found, String expected) {
         return new WrongDirectoryException(
                 "The state at " + directory.path() + " is not the one that was used before: the id in its marker is "
-                        + (found == null ? "missing" : found) + ", and " + expected + " is expected",
-                "It may be emptied, not mounted, or another lease's. If it is the right place, confirm that by writing "
-                        + directory.example(expected) + " into "
-                        + directory.path().resolve(EpochDirectory.MARKER)
-                        + ".",
+                        + (found == null ? "missing" : found) + ", but should be " + expected,
+                "The directory may have been emptied, not be mounted, or belong to another lease. If it is the right"
+                        + " one, confirm that by writing " + directory.example(expected) + " into "
+                        + directory.path().resolve(EpochDirectory.MARKER) + ".",
                 null);
     }
 
@@ -245,10 +244,9 @@ public final class FileStateStore implements StateStore {
                 return newest;
             }
         }
-        throw new StateStoreException("The state at " + directory.path() + " changed at every one of " + READ_ATTEMPTS
+        throw new StateStoreException("The state at " + directory.path() + " changed during each of " + READ_ATTEMPTS
                 + " attempts to read it; "
-                + directory.file(EpochDirectory.highest(directory.epochs().headSet(epoch, true)))
-                + " was listed last");
+                + directory.file(EpochDirectory.highest(directory.epochs().headSet(epoch, true))) + " was listed last");
     }
 
     private @Nullable Newest tryReadNewestUpTo(long epoch) throws IOException {
@@ -371,7 +369,7 @@ public final class FileStateStore implements StateStore {
             byte[] contents = segment(entries);
             if (contents.length > largestState) {
                 throw new StateStoreException("The state at " + directory.path() + " would have " + contents.length
-                        + " bytes, and " + largestState + " are the most that is supported; nothing was written");
+                        + " bytes, but the limit is " + largestState + "; nothing was written");
             }
             write(contents, entries, isAsWritten());
         }
@@ -460,7 +458,7 @@ public final class FileStateStore implements StateStore {
             }
             if (highest < epoch || !leaseId.equals(id)) {
                 throw new StateStoreException("The state at " + directory.path()
-                        + " was written, but is not there; it may have been emptied or unmounted meanwhile");
+                        + " is missing after a write; its directory may have been emptied or unmounted");
             }
             written.clear();
             written.add(own);

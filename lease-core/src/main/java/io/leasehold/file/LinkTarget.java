@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LinkTarget {
     static final String REMEDY =
-            "Make the path lead to the original again, or stop all instances and start them on the copy.";
+            "Point the path to the original again, or stop all instances and start them on the copy.";
 
     private final Path path;
     private final FileOperations files;
@@ -31,7 +31,7 @@ final class LinkTarget {
         Path current = files.realPath(path);
         if (before != null && !before.equals(current) && existsApartFrom(before, current)) {
             throw new WrongDirectoryException(
-                    path + " now leads to " + current + ", a copy of " + before
+                    path + " now points to " + current + ", a copy of " + before
                             + ", which other instances may still use",
                     REMEDY,
                     null);

@@ -75,7 +75,7 @@ final class WholeFiles {
                     return Arrays.equals(found, contents);
                 }
                 if (canLink(temporary)) {
-                    throw new IOException(name + " could not be linked, and is not there", e);
+                    throw new IOException(name + " could not be linked, and doesn't exist", e);
                 }
                 LOG.debug("{} could not be linked; creating it exclusively", name, e);
             }
@@ -95,7 +95,7 @@ final class WholeFiles {
             files.link(probe, temporary);
             return true;
         } catch (IOException | UnsupportedOperationException e) {
-            LOG.debug("No links in {}", directory, e);
+            LOG.debug("Hard links aren't supported in {}", directory, e);
             return false;
         } finally {
             discard(probe);

@@ -51,7 +51,7 @@ public final class BoundedCall {
         try {
             Workers.SHARED.execute(() -> giveUp.accept(answer));
         } catch (OutOfMemoryError e) {
-            LOG.error("No thread is left to end a call that is waited for no more; it goes on", e);
+            LOG.error("Can't start a thread to cancel a timed-out or interrupted call; the call keeps running", e);
         }
     }
 }

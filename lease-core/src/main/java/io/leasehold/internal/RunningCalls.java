@@ -214,7 +214,7 @@ public final class RunningCalls {
             if (thread == null) {
                 return null;
             }
-            Throwable stack = new Throwable("The thread " + thread.getName() + " is here:");
+            Throwable stack = new Throwable("Stack trace of the thread " + thread.getName() + ":");
             stack.setStackTrace(thread.getStackTrace());
             return stack;
         }

@@ -77,7 +77,7 @@ final class ExtraWorkers {
         try (Session session = connect()) {
             runTasks(session);
         } catch (Exception e) {
-            LOG.debug("No extra connection; the calls share the others", e);
+            LOG.debug("Can't get an extra connection; calls share the existing connections", e);
         } finally {
             ended.complete(null);
             synchronized (this) {

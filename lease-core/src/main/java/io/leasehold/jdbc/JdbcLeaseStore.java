@@ -167,8 +167,8 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         if (!reported.equals(contents)) {
             reported = contents;
             LOG.warn(
-                    "The row of {} cannot be understood; its epoch counts, and it may be taken over once it has not changed"
-                            + " for the longest ttl known",
+                    "The row of {} cannot be understood. Its epoch still counts, and the lease can be taken over once"
+                            + " the row has been unchanged for the longest known ttl",
                     location());
         }
     }
@@ -184,7 +184,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
                     : sessions.call(session -> update(session, LeaseRow.parse(expected.contents()), row, handOver));
             return isWritten ? new LeaseSnapshot(location(), next.epoch(), row.contents(), next, next.ttl()) : null;
         } catch (SQLException e) {
-            throw failure("was not written, or may have been, with epoch " + next.epoch(), e);
+            throw failure("may or may not have been written for epoch " + next.epoch(), e);
         }
     }
 

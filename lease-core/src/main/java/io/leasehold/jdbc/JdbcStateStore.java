@@ -179,7 +179,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private StateStoreException unreadable(String why) {
         return new StateStoreException("The state at " + location() + " cannot be understood (" + why
-                + "). Restore its row from a backup, or, to begin with an empty state, delete it.");
+                + "). Restore its row from a backup, or delete the row to start with an empty state.");
     }
 
     @Override
@@ -191,7 +191,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
             }
             return call(session -> openTerm(session, dialect, expected, next));
         } catch (SQLException e) {
-            throw failure("was not written, or may have been, with epoch " + next.epoch(), e);
+            throw failure("may or may not have been written for epoch " + next.epoch(), e);
         }
     }
 

@@ -41,19 +41,19 @@ public final class JdbcStores {
             requireTable(stateTable);
             if (leaseTable.equalsIgnoreCase(stateTable)) {
                 throw new IllegalArgumentException(
-                        "Leases and states need two tables, and both are named '" + leaseTable + "'");
+                        "Leases and states need separate tables, but both are named '" + leaseTable + "'");
             }
             if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
                 throw new IllegalArgumentException(
-                        "A statement's time-out has to be between 1 ms and a day, and is " + timeout);
+                        "The statement timeout must be between 1 ms and one day, but is " + timeout);
             }
         }
 
         private static void requireTable(String name) {
             if (!TABLE.matcher(name).matches()) {
                 throw new IllegalArgumentException(
-                        "A table's name has letters, digits and underscores, at most 63, after a"
-                                + " schema and a dot where one is needed; this one has other characters or is too long or empty");
+                        "Invalid table name. Use 1 to 63 letters, digits and underscores, not starting with a digit,"
+                                + " optionally after a schema name and a dot");
             }
         }
 

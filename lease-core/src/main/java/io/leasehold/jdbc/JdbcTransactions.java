@@ -202,7 +202,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         try {
             return store.call(session -> committed(session, work));
         } catch (SQLException e) {
-            throw store.failure("was not written, or may have been", e);
+            throw store.failure("may or may not have been written", e);
         }
     }
 
@@ -235,7 +235,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
                 dialect.clearIdleLimit(connection);
             }
         } catch (SQLException e) {
-            LOG.debug("A connection could not be set back to what it was; it may be broken", e);
+            LOG.debug("Can't restore the settings of a connection, which may be broken", e);
         }
     }
 }

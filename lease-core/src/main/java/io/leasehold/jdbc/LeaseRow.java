@@ -105,7 +105,7 @@ final class LeaseRow {
         try {
             long unused = value == null ? 0 : Long.parseLong(value);
         } catch (NumberFormatException e) {
-            throw new SQLException("The column " + column + " holds no whole number", SqlFailure.OTHER_COLUMN, e);
+            throw new SQLException("The column " + column + " doesn't contain an integer", SqlFailure.OTHER_COLUMN, e);
         }
     }
 

@@ -55,11 +55,10 @@ final class Remedies {
             case OTHER_COLUMNS ->
                 isFormat1.getAsBoolean()
                         ? Format1Table.remedy(table)
-                        : "The table " + table
-                                + " has other columns than Leasehold needs. If it belongs to your application,"
-                                + " choose another name with " + property + ", or without Spring in JdbcStores.Options."
-                                + " Otherwise compare it with the script io/leasehold/jdbc/schema-<database>.sql of the"
-                                + " library's jar.";
+                        : "The table " + table + " doesn't have the columns that Leasehold needs. If it belongs to your"
+                                + " application, choose another name with " + property + ", or without Spring in"
+                                + " JdbcStores.Options. Otherwise compare it with the script"
+                                + " io/leasehold/jdbc/schema-<database>.sql of the library's jar.";
             case DENIED ->
                 "The database user lacks a permission on table " + table + ". Grant it select, insert and update.";
             case LOGIN_REFUSED ->
@@ -70,8 +69,8 @@ final class Remedies {
                 "The server has no such database (" + SqlFailure.code(failure)
                         + "). Create it, or correct the data source's" + " URL or the schema in " + property + ".";
             case READ_ONLY ->
-                "The database takes no writes at present: it is a replica, or was set to read-only. That says nothing"
-                        + " about who holds the lease. Connect to the primary, or wait until it takes writes again.";
+                "The database rejects writes, because it is a replica or was set to read-only. This doesn't mean that"
+                        + " the lease is free. Connect to the primary, or wait until it accepts writes again.";
             case POOLER -> "The server and the driver disagree about a prepared statement. " + SqlFailure.POOLER_ADVICE;
             case DUPLICATE, CONFLICT, ABORTED, OTHER -> null;
         };

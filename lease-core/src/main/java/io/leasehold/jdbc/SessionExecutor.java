@@ -189,9 +189,9 @@ final class SessionExecutor {
         } catch (TimeoutException e) {
             String limit = options.timeoutMs() * 2 / 1000.0 + " s";
             String message = queue.contains(task)
-                    ? "The pool gave no connection within " + limit
-                            + ": the database may be down, or all connections may be in use."
-                            + " If the application needs them all, enlarge the pool" + describeConnectFailure()
+                    ? "The pool provided no connection within " + limit + ": the database may be down, or all"
+                            + " connections may be in use. If the application needs them all, enlarge the pool"
+                            + describeConnectFailure()
                     : "The database didn't answer within " + limit;
             throw new SQLTimeoutException(message, CONNECTION_FAILURE, e);
         } catch (InterruptedException e) {

@@ -43,9 +43,10 @@ final class TableCheck {
     static void requireExactName(String name, ResultSet row, String table) throws SQLException {
         String found = row.getString("name");
         if (!name.equals(found)) {
-            throw new SQLDataException("Table " + table + " takes the name '" + found + "' for '" + name
-                    + "'. Give its column name a collation that tells case, accents and trailing blanks apart, as the"
-                    + " script io/leasehold/jdbc/schema-<database>.sql of the library's jar does, or rename the lease");
+            throw new SQLDataException("Table " + table + " treats the names '" + found + "' and '" + name
+                    + "' as equal. Give its column 'name' a collation that distinguishes case, accents and trailing"
+                    + " spaces, as the script io/leasehold/jdbc/schema-<database>.sql of the library's jar does, or"
+                    + " rename the lease");
         }
     }
 }

@@ -179,7 +179,7 @@ final class ApiObject<T extends HasMetadata> {
             try {
                 answer = review(verb, object);
             } catch (LeaseStoreException e) {
-                LOG.debug("It is not known whether the account may {} {}", verb, resource(), e);
+                LOG.debug("Can't determine whether the service account may {} {}", verb, resource(), e);
                 return !(e.getCause() instanceof KubernetesClientException failure
                         && failure.getCode() == UNPROCESSABLE);
             }
@@ -217,7 +217,7 @@ final class ApiObject<T extends HasMetadata> {
             return BoundedCall.run(() -> api.call(request), api.limit(), call -> call.cancel(true));
         } catch (TimeoutException e) {
             throw new LeaseStoreException(
-                    describe(verb) + " has no whole answer from " + address() + " within " + api.limit(), e);
+                    describe(verb) + " got no complete response from " + address() + " within " + api.limit(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LeaseStoreException(describe(verb) + " was interrupted", e);
@@ -233,8 +233,8 @@ final class ApiObject<T extends HasMetadata> {
     }
 
     private String describe(String verb) {
-        return "Kubernetes: to " + verb + " " + resource() + " \"" + name + "\" in namespace \"" + api.namespace()
-                + "\"";
+        return "Kubernetes: the request to " + verb + " " + resource() + " \"" + name + "\" in namespace \""
+                + api.namespace() + "\"";
     }
 
     /** Returns the server's host and port, without the credentials that its URL can contain. */
@@ -255,7 +255,7 @@ final class ApiObject<T extends HasMetadata> {
     private String describe(String verb, KubernetesClientException failure) {
         String what = describe(verb);
         if (failure.getCode() <= 0) {
-            return what + " has no answer from " + address() + ": " + rootOf(failure);
+            return what + " got no response from " + address() + ": " + rootOf(failure);
         }
         if (isNamespaceTerminating(failure)) {
             return what
@@ -270,11 +270,11 @@ final class ApiObject<T extends HasMetadata> {
             case HttpURLConnection.HTTP_FORBIDDEN ->
                 what + " is not allowed (HTTP 403)." + reason(failure) + " " + advice(verb);
             case HttpURLConnection.HTTP_UNAUTHORIZED ->
-                what + " is refused, the API server does not accept the credentials (HTTP 401). Look at the service"
-                        + " account's token, or at the kubeconfig.";
+                what + " is refused, because the API server does not accept the credentials (HTTP 401). Check the"
+                        + " service account's token or the kubeconfig.";
             case HttpURLConnection.HTTP_NOT_FOUND ->
                 what
-                        + " is not possible (HTTP 404): there is no such namespace, or the API server does not know the kind.";
+                        + " is not possible (HTTP 404): there is no such namespace, or the API server does not know the resource type.";
             default ->
                 what + " failed with HTTP " + failure.getCode() + "."
                         + (CLUSTER_FAULT.matcher(reason(failure)).find() ? reason(failure) : "");

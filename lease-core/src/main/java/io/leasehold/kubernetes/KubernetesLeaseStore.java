@@ -117,8 +117,8 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
     protected @Nullable LeaseSnapshot write(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
         if (next.epoch() > LeaseObjects.HIGHEST_EPOCH) {
             throw new LeaseStoreException("The lease at " + location + " cannot have epoch " + next.epoch()
-                    + ": leaseTransitions ends at " + LeaseObjects.HIGHEST_EPOCH
-                    + ". Begin a new lease, with another name and another state.");
+                    + ": the field leaseTransitions is limited to " + LeaseObjects.HIGHEST_EPOCH
+                    + ". Use a new lease, with another name and another state.");
         }
         Cached basis = last;
         if (basis == null || !basis.snapshot().unchangedFrom(expected)) {
@@ -134,8 +134,8 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
         Cached cached = parse(written);
         if (!next.equals(cached.snapshot().record())) {
             throw new LeaseStoreException(
-                    "The API server stored something else at " + location + " than what was written."
-                            + " An admission webhook may change Leases, or take away the annotation "
+                    "The Lease stored at " + location + " differs from the one that was sent. An admission webhook may"
+                            + " be changing Leases, or removing the annotation "
                             + LeaseObjects.ANNOTATION);
         }
         last = cached;

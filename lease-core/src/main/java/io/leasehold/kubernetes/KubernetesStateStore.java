@@ -79,8 +79,8 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         }
         if (Boolean.TRUE.equals(found.getImmutable())) {
             throw new StateStoreException(
-                    "The ConfigMap at " + location
-                            + " is immutable, so no leader can write the state. Create it again with the same data and without immutable.");
+                    "The ConfigMap at " + location + " is immutable, so no leader can write the state. Recreate it with"
+                            + " the same data and without the field 'immutable'.");
         }
         StateRecord unused = parse(found);
     }
@@ -138,7 +138,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         long bytes = size(next);
         if (bytes > usual && bytes > (opens || before == null ? LARGEST_BYTES : size(before))) {
             throw new StateStoreException("With the state, the ConfigMap at " + location + " would have " + bytes
-                    + " bytes, and it holds at most " + usual
+                    + " bytes, but it holds at most " + usual
                     + ". Nothing was written. Keep less in the state, or keep it in another store.");
         }
     }
@@ -177,7 +177,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         } catch (Json.UnreadableException e) {
             throw new StateStoreException(
                     "The state at " + location + ", key " + KEY + ", cannot be understood: " + e.getMessage()
-                            + ". Restore it, or take the key away to begin with an empty state.",
+                            + ". Restore it, or remove the key to start with an empty state.",
                     e);
         }
     }

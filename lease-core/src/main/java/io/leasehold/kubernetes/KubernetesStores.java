@@ -59,8 +59,8 @@ public final class KubernetesStores implements Closeable {
          */
         public Options {
             if (timeout.compareTo(SHORTEST) < 0 || timeout.compareTo(LONGEST) > 0) {
-                throw new IllegalArgumentException("The time-out of a call to the API server is " + timeout
-                        + "; it has to be from " + SHORTEST + " to " + LONGEST);
+                throw new IllegalArgumentException("The timeout for calls to the API server is " + timeout
+                        + "; it must be from " + SHORTEST + " to " + LONGEST);
             }
         }
     }
@@ -127,7 +127,7 @@ public final class KubernetesStores implements Closeable {
         if (namespace == null || namespace.isBlank()) {
             throw new IllegalStateException(
                     "The Kubernetes client of " + application.getMasterUrl()
-                            + " names no namespace, and this process is in no pod that would: name the one that the lease is in");
+                            + " has no namespace, and none is available from a pod. Specify the lease's namespace");
         }
         int timeout = Math.toIntExact(options.timeout().toMillis());
         Config original = application.getConfiguration();

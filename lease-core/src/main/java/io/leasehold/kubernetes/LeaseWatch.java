@@ -53,8 +53,8 @@ final class LeaseWatch implements ResourceEventHandler<Lease>, Closeable {
     private boolean tryAgain(Throwable failure) {
         if (warned.compareAndSet(false, true)) {
             LOG.warn(
-                    "{} cannot be watched at present, and is looked at every renew interval. A watch needs the verbs list"
-                            + " and watch for leases.coordination.k8s.io",
+                    "{} cannot be watched at present; polling every renew interval instead. A watch needs the verbs"
+                            + " list and watch for leases.coordination.k8s.io",
                     location,
                     failure);
         }

@@ -120,7 +120,7 @@ final class PodProcess implements CrashDetector {
                         api.namespace());
             }
         } catch (LeaseStoreException e) {
-            LOG.debug("It is not known whether others can find this process", e);
+            LOG.debug("Can't check whether other instances can detect a crash of this process", e);
         }
     }
 

@@ -208,7 +208,7 @@ final class FencedTransaction implements StateSession.Enlistment {
         try {
             fences.clear(copied.fence(), copied.replaced());
         } catch (StateStoreException e) {
-            LOG.debug("A copied checkpoint stays in its fence document", e);
+            LOG.debug("Can't remove a copied checkpoint from its fence document", e);
         }
     }
 

@@ -104,7 +104,7 @@ final class Fences {
         try {
             call("remove", () -> collection.withWriteConcern(WriteConcern.W1).deleteMany(in(ID, ids)));
         } catch (StateStoreException e) {
-            LOG.debug("Unused fence documents are left to a later term", e);
+            LOG.debug("Can't delete unused fence documents; a later term will retry", e);
         }
     }
 

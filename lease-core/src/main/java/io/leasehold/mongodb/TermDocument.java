@@ -151,7 +151,8 @@ final class TermDocument {
     private void copy() {
         if (abandoned) {
             throw new StateStoreException(
-                    "The state at " + location + " is left to the next term: the outcome of a transaction is unknown");
+                    "The state at " + location
+                            + " can't be written until the next term, because the outcome of a transaction is unknown");
         }
         Map<String, String> newer = uncopied;
         if (newer != null) {

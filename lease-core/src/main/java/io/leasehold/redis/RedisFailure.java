@@ -32,7 +32,7 @@ final class RedisFailure extends Exception {
                 failure instanceof ExecutionException && failure.getCause() != null ? failure.getCause() : failure;
         // Lettuce has the same timeout, which may expire first.
         if (cause instanceof TimeoutException || cause instanceof RedisCommandTimeoutException) {
-            return new RedisFailure("no answer came within " + timeout, cause);
+            return new RedisFailure("no response within " + timeout, cause);
         }
         StringBuilder found = new StringBuilder();
         for (Throwable at : Causes.of(cause)) {

@@ -141,7 +141,7 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
                     : null;
         } catch (RedisFailure e) {
             throw new LeaseStoreException(
-                    "The lease at " + location() + " may or may not have been written, epoch " + next.epoch() + ": "
+                    "The lease at " + location() + " may or may not have been written for epoch " + next.epoch() + ": "
                             + e.getMessage(),
                     e);
         }
@@ -162,7 +162,7 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
             return notices.watch(channel, onChange);
         } catch (RedisFailure e) {
             throw new IllegalStateException(
-                    "The notices of the lease at " + location() + " cannot be subscribed to: " + e.getMessage(), e);
+                    "Can't subscribe to changes of the lease at " + location() + ": " + e.getMessage(), e);
         }
     }
 
@@ -189,8 +189,8 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
             if (!reported.equals(contents)) {
                 reported = contents;
                 LOG.warn(
-                        "The field record of {} cannot be understood ({}); its epoch counts, and it may be taken over once"
-                                + " it has not changed for the longest ttl known",
+                        "The field 'record' of {} cannot be understood ({}). Its epoch still counts, and the lease can"
+                                + " be taken over once the field has been unchanged for the longest known ttl",
                         location(),
                         e.getMessage());
             }
@@ -211,9 +211,8 @@ public final class RedisLeaseStore extends ConditionalLeaseStore {
         }
         if (epoch < 1 || !Long.toString(epoch).equals(text)) {
             throw new LeaseStoreException(
-                    "The field epoch of " + location() + " is no positive number, so it cannot be told"
-                            + " which term is there. Set it to the epoch in the field record, or delete the key when no process"
-                            + " leads.");
+                    "The field 'epoch' of " + location() + " isn't a positive number, so the current term is unknown."
+                            + " Set it to the epoch in the field 'record', or delete the key while no instance leads.");
         }
         return epoch;
     }

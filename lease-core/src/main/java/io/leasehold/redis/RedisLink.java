@@ -67,7 +67,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
                 sent.cancel(true);
             }
             Thread.currentThread().interrupt();
-            throw new RedisFailure("the thread was interrupted while it waited for the answer", e);
+            throw new RedisFailure("interrupted while waiting for the response", e);
         }
     }
 

@@ -75,7 +75,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
         try {
             Future<?> unused = link.connect();
         } catch (RedisFailure e) {
-            LOG.debug("No connection for notices can be made; it is tried again after the next look", e);
+            LOG.debug("Can't connect for change notifications; retrying after the next poll", e);
         }
     }
 
@@ -121,7 +121,7 @@ final class RedisNotices extends RedisPubSubAdapter<String, String> {
                     .subscribe(channels)
                     .toCompletableFuture()
                     .exceptionally(e -> {
-                        LOG.debug("The leases at {} channels are not watched; connecting again", channels.length, e);
+                        LOG.debug("Can't subscribe to {} notification channels; reconnecting", channels.length, e);
                         Future<Void> unusedEnd = connection.closeAsync();
                         return null;
                     });

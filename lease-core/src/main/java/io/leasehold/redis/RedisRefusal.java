@@ -5,26 +5,25 @@ import java.util.regex.Pattern;
 
 /** The error replies of Redis that have a known explanation or remedy. */
 enum RedisRefusal {
-    NOAUTH("The server asks for a user name and a password: set them.", true),
-    WRONGPASS("The user name or the password is wrong, or the user is disabled: correct them.", true),
+    NOAUTH("The server requires a user name and a password. Set them.", true),
+    WRONGPASS("The user name or the password is wrong, or the user is disabled. Correct the credentials.", true),
     NOPERM(
-            "Allow the user the keys and channels that begin with the prefix, and the commands EVAL, EVALSHA, HGET, HMGET,"
-                    + " HGETALL, HSET, HDEL, EXISTS, PERSIST, PUBLISH, SUBSCRIBE and UNSUBSCRIBE; and SELECT where the"
-                    + " database is not 0.",
+            "Grant the user access to the keys and channels that begin with the prefix, and the commands EVAL, EVALSHA,"
+                    + " HGET, HMGET, HGETALL, HSET, HDEL, EXISTS, PERSIST, PUBLISH, SUBSCRIBE and UNSUBSCRIBE. It also"
+                    + " needs SELECT if the database is not 0.",
             false),
     READONLY(
-            "This server is a replica now; the lease is kept by the master: connect to that, or name the sentinels.",
+            "This server is a replica now, but the lease needs a master. Connect to the master, or use Sentinel.",
             true),
-    MASTERDOWN("This server is a replica without its master: connect to the master, or name the sentinels.", true),
-    LOADING("The server is reading its data and answers when it has.", false),
-    MISCONF("The server cannot save its data, and takes no writes until it can: look at its disk and its log.", false),
-    NOREPLICAS("The server has fewer replicas than it is told to have for writes (min-replicas-to-write).", false),
+    MASTERDOWN("This server is a replica that has lost its master. Connect to the master, or use Sentinel.", true),
+    LOADING("The server is still loading its data.", false),
+    MISCONF("The server rejects writes, because it can't save its data. Check its disk and its log.", false),
+    NOREPLICAS("The server has fewer replicas than min-replicas-to-write requires.", false),
     BUSY("Another client's script keeps the server busy.", false),
-    CLUSTERDOWN("The cluster does not serve the lease's slot: look at CLUSTER INFO.", true),
-    MOVED("The server is a node of a cluster, which is not supported: use a Redis without cluster.", true),
+    CLUSTERDOWN("The cluster does not serve the lease's slot. Check CLUSTER INFO.", true),
+    MOVED("The server is part of a Redis Cluster, which is not supported. Use Redis without cluster mode.", true),
     WRONGTYPE(
-            "The key holds something that is no lease. If nothing else needs it, delete it; else choose another key"
-                    + " prefix.",
+            "The key holds data that isn't a lease. Delete it if nothing else needs it, or choose another key prefix.",
             false);
 
     private final String advice;

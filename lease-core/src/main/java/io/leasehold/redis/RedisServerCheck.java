@@ -49,7 +49,7 @@ final class RedisServerCheck {
         String appendOnly = "0".equals(info.get("aof_enabled")) ? "no" : config.getOrDefault("appendonly", "unknown");
         String sync = config.getOrDefault("appendfsync", "unknown");
         if (appendOnly.equals("no") || sync.equals("everysec") || sync.equals("no")) {
-            warn("can lose acknowledged writes in a crash, and with them a lease or its state: appendonly is "
+            warn("can lose acknowledged writes in a crash, including those of a lease or its state: appendonly is "
                     + appendOnly + ", appendfsync is " + sync
                     + ". Set appendonly to yes and appendfsync to always, or keep the state in another store");
         }

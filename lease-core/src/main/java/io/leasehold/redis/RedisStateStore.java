@@ -103,7 +103,7 @@ public final class RedisStateStore extends ConditionalStateStore {
             return hash.run(RedisScript.WRITE_STATE, values.toArray(byte[][]::new));
         } catch (RedisFailure e) {
             throw new StateStoreException(
-                    "The state at " + location() + " may or may not have been written, epoch " + next.epoch() + ": "
+                    "The state at " + location() + " may or may not have been written for epoch " + next.epoch() + ": "
                             + e.getMessage(),
                     e);
         }

@@ -49,11 +49,11 @@ public final class RedisStores implements AutoCloseable {
         public Options {
             if (keyPrefix.indexOf('{') >= 0 || keyPrefix.indexOf('}') >= 0) {
                 throw new IllegalArgumentException(
-                        "A key prefix must not have braces: the keys of a lease would be kept in"
-                                + " different slots of a cluster. Found '" + keyPrefix + "'.");
+                        "A key prefix must not have braces: they would put the keys of a lease into different cluster"
+                                + " slots. Found '" + keyPrefix + "'.");
             }
             if (timeout.isNegative() || timeout.isZero()) {
-                throw new IllegalArgumentException("The time-out must be positive, not " + timeout + ".");
+                throw new IllegalArgumentException("The timeout must be positive, not " + timeout + ".");
             }
         }
     }

@@ -94,7 +94,7 @@ final class TimeLimit {
     private Exceeded exceeded(Throwable cause, CountDownLatch ended) {
         Throwable known = lastFailure;
         String message =
-                "no answer within " + timeout.toMillis() + " ms, from the server or from the source of the credentials";
+                "no response within " + timeout.toMillis() + " ms from the server or the credentials provider";
         if (known != null) {
             message += ". The last error was: " + NetworkErrors.addTo(String.valueOf(known.getMessage()), known);
         }

@@ -162,8 +162,8 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
             if (older && store.isTransactional() && !setBack) {
                 setBack = true;
                 LOG.warn(
-                        "The state at {} is back at {}, though epoch {} had written {}. The database has lost its last writes, so"
-                                + " this term ends, and the next one begins with what is there",
+                        "The state at {} is back at {}, although epoch {} had written {}. The database has lost its"
+                                + " last writes, so this term ends, and the next one resumes from the older state",
                         store.location(),
                         found.version(),
                         opened.epoch(),
@@ -178,7 +178,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
 
     private void logLoss(@Nullable StateRecord found, StateRecord known) {
         LOG.warn(
-                "The state at {} is {}, though epoch {} had written {}; it is written again",
+                "The state at {} is {}, although epoch {} had written {}; it is written again",
                 store.location(),
                 found == null ? "gone" : "back at " + found.version(),
                 opened.epoch(),
@@ -247,7 +247,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
     public Joined join(Connection transaction, Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {
         ConditionalStateStore.Database database = store.database();
         if (database == null) {
-            throw new UnsupportedOperationException("The state is in no database");
+            throw new UnsupportedOperationException("The state isn't stored in a database");
         }
         StateRecord next;
         try {
@@ -306,18 +306,18 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
         if (found != null) {
             requireTerm(found);
         }
-        return new StateStoreException("The state at " + store.location()
-                + " was deleted or set back. Its leader checks it with the next renewal; until then no transaction can"
-                + " include it. Otherwise the transaction began before the term, or its database has a copy of the state."
-                + " If a test has emptied the tables, set lease.store=none for it. Never do that in production with"
-                + " several instances, because each would lead.");
+        return new StateStoreException("The state at " + store.location() + " was deleted or set back. Transactions"
+                + " can't include it until the leader checks it at its next renewal. This also happens if the"
+                + " transaction began before the term, or its database has only a copy of the state. If a test has"
+                + " emptied the tables, set lease.store=none for it. Never do that in production with several"
+                + " instances, because each would lead.");
     }
 
     /** Whether the record is the result of the write, or of later writes that built on it. */
     private synchronized boolean isIn(@Nullable StateRecord found, StateRecord write) {
         if (found == null || found.epoch() != write.epoch()) {
             throw new StateStoreException("The state at " + store.location()
-                    + " was replaced before the outcome of a transaction could be seen");
+                    + " was replaced before the outcome of a transaction was known");
         }
         long at = found.sequence();
         for (Attempt attempt : attempts) {

@@ -90,8 +90,8 @@ public abstract class ConditionalStateStore implements StateStore {
                 return new ConditionalSession(this, next);
             }
         }
-        throw new StateStoreException("The state at " + location() + " refused a write with epoch " + epoch
-                + " again and again, although no higher epoch was found");
+        throw new StateStoreException("The state at " + location() + " repeatedly refused a write with epoch " + epoch
+                + ", although no higher epoch was found");
     }
 
     /** The fence: throws if the state belongs to another lease, a higher epoch, or another holder of this epoch. */

@@ -109,7 +109,7 @@ public interface StateSession {
      * @throws StateStoreException when the state could not be locked or written
      */
     default Joined join(Connection transaction, Duration limit, @Nullable UnaryOperator<Map<String, String>> change) {
-        throw new UnsupportedOperationException("The state is in no database");
+        throw new UnsupportedOperationException("The state isn't stored in a database");
     }
 
     /**

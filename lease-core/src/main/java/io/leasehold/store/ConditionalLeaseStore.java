@@ -63,8 +63,8 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
             }
             LeaseSnapshot found = readBack(unanswered);
             if (found.isStrayAfter(next.epoch())) {
-                throw new LeaseStoreException("The lease at " + location() + " names epoch " + found.epoch()
-                        + ", which no term can have yet; epoch " + next.epoch() + " was not written");
+                throw new LeaseStoreException("The lease at " + location() + " has the implausibly high epoch "
+                        + found.epoch() + "; epoch " + next.epoch() + " was not written");
             }
             // An unanswered write may be visible but not replicated. Repeat it to get an acknowledgement.
             if (next.equals(found.record()) && (unanswered == null || write(found, next) != null)) {
@@ -78,8 +78,8 @@ public abstract class ConditionalLeaseStore implements LeaseStore {
             }
             basis = found;
         }
-        throw new LeaseStoreException("The lease at " + location() + " refused a write with epoch " + next.epoch()
-                + " again and again, although no newer record was found");
+        throw new LeaseStoreException("The lease at " + location() + " repeatedly refused a write with epoch "
+                + next.epoch() + ", although no newer record was found");
     }
 
     /**

@@ -32,7 +32,7 @@ public record StateVersion(long epoch, long sequence) implements Comparable<Stat
         }
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("A state's version is an epoch, a slash and a number, as in 7/42");
+            throw new IllegalArgumentException("A state's version must have the form epoch/sequence, such as 7/42");
         }
         return new StateVersion(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2)));
     }

@@ -63,8 +63,8 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
             return Json.readLease(bytes);
         } catch (Json.UnreadableException e) {
             throw new LeaseStoreException(
-                    "The lease at " + location + " is damaged: " + e.getMessage()
-                            + ". Nobody can lead until it is restored or deleted. Wait one ttl before you delete it.",
+                    "The lease at " + location + " is damaged: " + e.getMessage() + ". No instance can lead until it is"
+                            + " restored or deleted. Wait one ttl before you delete it.",
                     e);
         }
     }
@@ -117,9 +117,9 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
             return List.of();
         }
         List<@Nullable VersionedValue> values =
-                VersionedCalls.run("read the leases beside", location, () -> store.readAll(keys));
+                VersionedCalls.run("read the leases next to", location, () -> store.readAll(keys));
         if (values.size() != keys.size()) {
-            throw new LeaseStoreException("Can't read the leases beside " + location + ": readAll returned "
+            throw new LeaseStoreException("Can't read the leases next to " + location + ": readAll returned "
                     + values.size() + " values for " + keys.size() + " keys");
         }
         return values;
@@ -132,7 +132,7 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
     @Override
     public OptionalInt highestMember() throws LeaseStoreException {
         Optional<List<String>> keys = MemberNames.isFirst(key)
-                ? VersionedCalls.run("list the leases beside", location, () -> store.list(MemberNames.prefix(key)))
+                ? VersionedCalls.run("list the leases next to", location, () -> store.list(MemberNames.prefix(key)))
                 : Optional.empty();
         return keys.isEmpty() ? OptionalInt.empty() : OptionalInt.of(MemberNames.highest(key, keys.get().stream()));
     }

@@ -75,7 +75,7 @@ class ContentsFuzzTest {
                 assertThat(found.epoch()).isEqualTo(7);
                 LeaseRecord record = found.record();
                 if (record == null) {
-                    assertThat(log.warnings()).singleElement().asString().contains("term-7.json cannot be relied on");
+                    assertThat(log.warnings()).singleElement().asString().contains("term-7.json is invalid");
                 } else {
                     assertThat(record).isEqualTo(record(tree(contents)));
                     assertThat(record.ttl()).isPositive();

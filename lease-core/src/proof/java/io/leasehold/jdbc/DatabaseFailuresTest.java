@@ -99,8 +99,8 @@ class DatabaseFailuresTest {
             LeaseSnapshot free = store.read();
             assertThatThrownBy(() -> store.replace(free, claim("a", 1)))
                     .isInstanceOf(LeaseStoreException.class)
-                    .hasMessageContaining("takes no writes")
-                    .hasMessageContaining("says nothing about who holds the lease");
+                    .hasMessageContaining("The database rejects writes")
+                    .hasMessageContaining("doesn't mean that the lease is free");
         }
     }
 
@@ -117,7 +117,7 @@ class DatabaseFailuresTest {
                 assertThat(lease.isHeld()).isFalse();
                 time.assertDuring(TTL.multipliedBy(2), () -> !lease.isHeld());
                 assertThat(lease.status().lastFailure() + lease.status().stateFailure())
-                        .contains("takes no writes");
+                        .contains("The database rejects writes");
             } finally {
                 database.execute(
                         "set default_transaction_read_only = off",
@@ -205,7 +205,7 @@ class DatabaseFailuresTest {
         try (LeaseStore store = new JdbcStores(database.pool(), ownTables).lease(name)) {
             assertThatThrownBy(store::read)
                     .isInstanceOf(LeaseStoreException.class)
-                    .hasMessageContaining("has other columns than expected")
+                    .hasMessageContaining("doesn't have the expected columns")
                     .hasStackTraceContaining("epoch");
         }
     }
@@ -281,7 +281,7 @@ class DatabaseFailuresTest {
                 LeaseStore upper = new JdbcStores(database.pool(), ownTables).lease("Orders")) {
             write(lower, claim("a", 1));
             assertThatThrownBy(upper::read)
-                    .hasMessageContaining("takes the name 'orders' for 'Orders'")
+                    .hasMessageContaining("treats the names 'orders' and 'Orders' as equal")
                     .hasMessageContaining("collation");
         }
     }

@@ -141,7 +141,7 @@ class DatabasePoolTest {
                 assertThat(one).isNotSameAs(other);
                 assertThatThrownBy(store::read)
                         .isInstanceOf(LeaseStoreException.class)
-                        .hasMessageContaining("The pool gave no connection within 0.4 s");
+                        .hasMessageContaining("The pool provided no connection within 0.4 s");
                 assertThatThrownBy(states::head).isInstanceOf(StateStoreException.class);
             }
             HikariPoolMXBean taken = pool.getHikariPoolMXBean();
@@ -167,7 +167,7 @@ class DatabasePoolTest {
         try (LeaseStore store = new JdbcStores(hangs, options).lease(name)) {
             assertThatThrownBy(store::read).isInstanceOf(LeaseStoreException.class);
             await().until(() -> waiting.get() >= 4);
-            assertThatThrownBy(store::read).hasMessageContaining("The pool gave no connection");
+            assertThatThrownBy(store::read).hasMessageContaining("The pool provided no connection");
             assertThat(waiting).hasValue(4);
             over.countDown();
             await().untilAsserted(() -> assertThatThrownBy(store::read).hasMessageContaining("the pool was closed"));

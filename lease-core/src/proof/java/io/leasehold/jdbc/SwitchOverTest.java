@@ -56,7 +56,7 @@ class SwitchOverTest {
         assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
         try (HikariDataSource pool = database.newPool(config -> config.setConnectionInitSql(readOnly(database)));
                 LeaseStore store = new JdbcStores(pool, TestDatabase.PATIENT).lease(TestDatabase.newName())) {
-            assertThatThrownBy(store::check).hasMessageContaining("takes no writes");
+            assertThatThrownBy(store::check).hasMessageContaining("The database rejects writes");
         }
     }
 

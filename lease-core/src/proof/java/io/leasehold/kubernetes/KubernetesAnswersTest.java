@@ -408,7 +408,7 @@ class KubernetesAnswersTest {
                 // On a busy machine a call can end before its request has left.
                 await().untilAsserted(() -> assertThatThrownBy(unanswered::read)
                         .isInstanceOf(LeaseStoreException.class)
-                        .hasMessageContaining("no whole answer"));
+                        .hasMessageContaining("no complete response"));
             }
             server.close();
             answers.join();
@@ -462,7 +462,7 @@ class KubernetesAnswersTest {
         assertThatThrownBy(() -> store.replace(observed, claim("b", 1L + Integer.MAX_VALUE)))
                 .isInstanceOf(LeaseStoreException.class)
                 .hasMessageContaining("2147483648")
-                .hasMessageContaining("leaseTransitions ends at 2147483647");
+                .hasMessageContaining("leaseTransitions is limited to 2147483647");
         assertThat(api.requests("PUT")).isEmpty();
     }
 

@@ -99,7 +99,7 @@ class KubernetesClientTest {
             assertThat(client.getNamespace()).isNull();
             assertThatThrownBy(() -> KubernetesStores.of(client, MockApiServer.PATIENT))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("names no namespace");
+                    .hasMessageContaining("has no namespace");
             KubernetesStores.Options named = new KubernetesStores.Options("shop", Duration.ofSeconds(2));
             try (KubernetesStores reached = KubernetesStores.of(client, named)) {
                 assertThat(new KubernetesLeaseStore(reached, name).location()).isEqualTo("kubernetes:shop/" + name);

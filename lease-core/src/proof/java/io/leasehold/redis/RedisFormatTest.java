@@ -77,7 +77,7 @@ class RedisFormatTest {
         assertThatThrownBy(() -> new RedisStores.Options("{x}", Duration.ofSeconds(1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("braces");
-        assertThatThrownBy(() -> new RedisStores.Options("x", Duration.ZERO)).hasMessageContaining("time-out");
+        assertThatThrownBy(() -> new RedisStores.Options("x", Duration.ZERO)).hasMessageContaining("timeout must be positive");
     }
 
     @Test
@@ -88,7 +88,7 @@ class RedisFormatTest {
         assertThatThrownBy(store::read)
                 .isInstanceOf(LeaseStoreException.class)
                 .hasMessageContaining(handles.leaseKey())
-                .hasMessageContaining("The key holds something that is no lease");
+                .hasMessageContaining("The key holds data that isn't a lease");
         assertThatThrownBy(() -> store.replace(LeaseSnapshot.empty(null), claim("a", 1)))
                 .isInstanceOf(LeaseStoreException.class);
         assertThatThrownBy(() -> handles.state().open(1, "a", "lease-1")).isInstanceOf(StateStoreException.class);

@@ -117,7 +117,7 @@ class RedisOutagesTest {
             assertThatThrownBy(() -> store.replace(own, next))
                     .isInstanceOf(LeaseStoreException.class)
                     .hasMessageContaining("may or may not have been written")
-                    .hasMessageFindingMatch("no answer came within|timed out");
+                    .hasMessageFindingMatch("no response within|timed out");
         }
         server.resume();
         await().until(() -> stats().contains("cmdstat_evalsha:calls=2"));

@@ -85,7 +85,7 @@ class RedisRefusalTest {
         try {
             refusesAWrite("This server is a replica now");
             set("replica-serve-stale-data", "no");
-            assertThatThrownBy(store::read).hasMessageContaining("replica without its master");
+            assertThatThrownBy(store::read).hasMessageContaining("replica that has lost its master");
         } finally {
             SERVER.command("REPLICAOF", "NO", "ONE");
             set("replica-serve-stale-data", "yes");
@@ -127,7 +127,7 @@ class RedisRefusalTest {
             // Lettuce sometimes reports the closed connection instead of the error that closed it.
             await().untilAsserted(() -> assertThatThrownBy(() -> new RedisLeaseStore(without, "orders").read())
                     .isInstanceOf(LeaseStoreException.class)
-                    .hasMessageContaining("asks for a user name and a password"));
+                    .hasMessageContaining("requires a user name and a password"));
             await().untilAsserted(() -> assertThatThrownBy(() -> new RedisLeaseStore(other, "orders").check())
                     .isInstanceOf(LeaseConfigurationException.class)
                     .hasMessageContaining("password is wrong"));
@@ -195,16 +195,16 @@ class RedisRefusalTest {
                 assertThatThrownBy(() -> refused.replace(refused.read(), claim("c", 1)))
                         .as(command)
                         .isInstanceOf(LeaseStoreException.class)
-                        .hasMessageContaining("Allow the user the keys");
+                        .hasMessageContaining("Grant the user access to the keys");
             }
         }
         user("~other:*", "&other:*", String.join(" ", all));
         try (RedisStores permitted = RedisStores.to(uri, OPTIONS)) {
             RedisLeaseStore refused = new RedisLeaseStore(permitted, "orders");
-            assertThatThrownBy(refused::read).hasMessageContaining("Allow the user the keys");
+            assertThatThrownBy(refused::read).hasMessageContaining("Grant the user access to the keys");
             assertThatThrownBy(() -> refused.watch(() -> {}))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("Allow the user the keys");
+                    .hasMessageContaining("Grant the user access to the keys");
         }
     }
 

@@ -92,7 +92,7 @@ class DirectoryCheckTest {
         assertThatThrownBy(() -> FileStores.lease(path, "orders", DO_NOT_CREATE))
                 .isInstanceOf(LeaseConfigurationException.class)
                 .hasMessageContaining(path.toString())
-                .hasMessageContaining("the option to create it is off");
+                .hasMessageContaining("Automatic creation is disabled");
         assertThat(path).doesNotExist();
     }
 

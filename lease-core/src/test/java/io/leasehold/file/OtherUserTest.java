@@ -119,7 +119,7 @@ class OtherUserTest {
         Path lease = Files.createDirectories(path.resolve("volume/orders"));
         mode(path, "rwx------");
         assertThat(asOther(lease, false).output())
-                .contains(path + " denies access", "the right to enter " + path)
+                .contains(path + " denies access", "permission to enter " + path)
                 .doesNotContain("has no parent directory");
     }
 

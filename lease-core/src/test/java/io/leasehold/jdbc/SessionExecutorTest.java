@@ -216,7 +216,7 @@ class SessionExecutorTest {
         });
 
         await().untilAsserted(() -> assertThatThrownBy(() -> sessions.call(session -> true))
-                .hasMessageContainingAll("The pool gave no connection", "The password is wrong"));
+                .hasMessageContainingAll("The pool provided no connection", "The password is wrong"));
     }
 
     private static boolean isWaiting(Thread caller) {

@@ -181,10 +181,10 @@ class S3RequestsTest {
         });
         LeaseStore waiting = server.stores(builder, Duration.ofMillis(50)).lease("orders");
         try {
-            assertThatThrownBy(waiting::read).hasMessageContaining("no answer");
+            assertThatThrownBy(waiting::read).hasMessageContaining("no response");
             givenUp.complete(true);
             await().untilAsserted(() -> assertThatThrownBy(waiting::read)
-                    .hasMessageContainingAll("no answer", "Unable to reach the token service"));
+                    .hasMessageContainingAll("no response", "Unable to reach the token service"));
         } finally {
             never.cancel(false);
         }
@@ -213,7 +213,7 @@ class S3RequestsTest {
         try {
             assertThatThrownBy(waiting::read)
                     .isInstanceOf(LeaseStoreException.class)
-                    .hasMessageContainingAll("no answer within 500 ms", "credentials");
+                    .hasMessageContainingAll("no response within 500 ms", "credentials");
         } finally {
             credentials.complete(AwsBasicCredentials.create("dummy", "dummy"));
         }

@@ -92,6 +92,6 @@ class ConditionalStateStoreTest {
         commitBetween(Integer.MAX_VALUE);
         assertThatThrownBy(() -> store.open(2, "new", "lease"))
                 .isExactlyInstanceOf(StateStoreException.class)
-                .hasMessageContaining("again and again");
+                .hasMessageContaining("repeatedly refused a write");
     }
 }

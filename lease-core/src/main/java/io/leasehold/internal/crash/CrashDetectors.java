@@ -69,7 +69,7 @@ public final class CrashDetectors {
                 String name = detector.process();
                 names.append(names.isEmpty() ? "" : " ").append(name);
             } catch (Throwable e) {
-                LOG.debug("{} has no name for this process; others wait for the ttl if it crashes", detector, e);
+                LOG.debug("{} can't identify this process; standbys wait for the ttl if it crashes", detector, e);
             }
         }
         return names.length() > MAX_PROCESS_LENGTH ? "" : names.toString();

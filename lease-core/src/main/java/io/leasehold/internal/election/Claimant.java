@@ -92,8 +92,8 @@ final class Claimant {
         if (found.epoch() < highest && loggedGapAtEpoch != found.epoch()) {
             loggedGapAtEpoch = found.epoch();
             LOG.warn(
-                    "Lease {}: {} shows epoch {}, but epoch {} was seen before or is remembered by the state store;"
-                            + " the next epoch is {}",
+                    "Lease {}: {} shows epoch {}, but epoch {} was seen earlier or is recorded in the state; the next"
+                            + " epoch is {}",
                     name,
                     candidate.store().location(),
                     found.epoch(),
@@ -155,7 +155,7 @@ final class Claimant {
                     candidate.store().location());
         }
         if (outcome != WriteOutcome.CONFIRMED) {
-            LOG.debug("Lease {}: claim of epoch {} given up, {}", name, record.epoch(), outcome);
+            LOG.debug("Lease {}: abandoned the claim of epoch {}: {}", name, record.epoch(), outcome);
             observation.end(Outcome.LOST, null);
         }
         return outcome == WriteOutcome.CONFIRMED;
@@ -177,7 +177,7 @@ final class Claimant {
         try {
             session = open(claim);
         } catch (StateFenceException e) {
-            LOG.info("Lease {}: epoch {} given up: {}", name, claim.epoch(), e.getMessage());
+            LOG.info("Lease {}: abandoned the claim of epoch {}: {}", name, claim.epoch(), e.getMessage());
             candidate.memory().sawEpoch(e.foundEpoch());
             return drop(claim, Outcome.FENCED, e);
         } catch (Exception e) {
@@ -203,7 +203,7 @@ final class Claimant {
             if (stores.openFailure() != null
                     && states.head().newest().compareTo(claim.record().state()) < 0) {
                 throw new StateStoreException("The state at " + states.location()
-                        + " was lost, or replaced by an old one, while it was opened");
+                        + " was lost, or replaced by an old one, while it was being opened");
             }
             return states.open(
                     claim.epoch(),

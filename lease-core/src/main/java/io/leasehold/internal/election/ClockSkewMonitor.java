@@ -60,9 +60,9 @@ final class ClockSkewMonitor {
         if (skewedRenewals == RENEWALS_BEFORE_WARNING && !warned) {
             warned = true;
             LOG.warn(
-                    "Lease {}: this host's clock and the leader's differ by at least {} s. Synchronize the clocks of all"
-                            + " hosts: from {} s on, an instance that has just started may take the lease from a live leader"
-                            + " (lease.max-clock-skew)",
+                    "Lease {}: this host's clock and the leader's differ by at least {} s. Synchronize the clocks of"
+                            + " all hosts. If they differ by {} s or more (lease.max-clock-skew), a newly started"
+                            + " instance may take the lease from a live leader",
                     name,
                     skewS,
                     maxSkewS);

@@ -274,7 +274,7 @@ public final class Election {
                     "Lease {}: can't read or claim the lease; staying on standby and retrying. {}",
                     candidate.leaseName(),
                     description);
-            LOG.debug("Lease {}: the cause", candidate.leaseName(), failure);
+            LOG.debug("Lease {}: stack trace of the failure", candidate.leaseName(), failure);
         }
         return delayNs;
     }

@@ -127,7 +127,7 @@ public final class ElectionRunner {
             delayNs = Math.min(delayNs, election.tick());
             delayNs = Math.min(delayNs, hangs.warnIfDue());
         } catch (Throwable e) {
-            Failures.log(LOG, "The deadline could not be enforced; retrying", e);
+            Failures.log(LOG, "Can't check the term's deadline; retrying", e);
             delayNs = Math.min(delayNs, retryNs);
         }
         startStepIfDue();
@@ -155,7 +155,7 @@ public final class ElectionRunner {
         } catch (Throwable e) {
             endStep(retryNs);
             if (!refused) {
-                Failures.log(LOG, "No thread is left for the leader election; retrying", e);
+                Failures.log(LOG, "Can't start a thread for the leader election; retrying", e);
             }
             refused = true;
         }

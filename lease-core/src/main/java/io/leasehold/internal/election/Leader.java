@@ -165,7 +165,7 @@ final class Leader {
     }
 
     private Next verifyLater(PreparedWrite read) {
-        LOG.debug("Lease {}: epoch {} was not read; reading again", term.leaseName(), term.epoch(), read.failure());
+        LOG.debug("Lease {}: can't read epoch {}; retrying", term.leaseName(), term.epoch(), read.failure());
         nextWriteAtNs = clock.nanoTime() + candidate.retryDelayNs();
         verifying = true;
         return STEP_AGAIN;
@@ -272,7 +272,7 @@ final class Leader {
         PreparedWrite read = store.prepare(predecessor, record).orElse(null);
         if (read != null && term.untilDeadlineNs() <= 0) {
             releaseFailure = new LeaseStoreException(
-                    "The deadline passed while " + store.location() + " was read", read.failure());
+                    "The deadline passed while " + store.location() + " was being read", read.failure());
             return afterRelease(reason, Outcome.STOPPED);
         }
         if (read != null && !verifying && isInconclusive(read)) {

@@ -149,9 +149,8 @@ public final class LeaseMemory {
                     : "confirm that by writing " + leaseId + " as the id into its marker.json.";
             throw new LeaseStoreException("The lease at " + location
                     + " is not the one that was used before: its id is " + (found == null ? "missing" : found)
-                    + ", and "
-                    + leaseId + " is remembered. It may be emptied, not mounted, or another lease's. If it is the right"
-                    + " place, " + confirmation);
+                    + ", but should be " + leaseId + ". The store may have been emptied, not be mounted, or belong to"
+                    + " another lease. If it is the right one, " + confirmation);
         }
     }
 }

@@ -187,7 +187,7 @@ public final class ListenerNotifier {
                 throw e;
             } catch (Throwable e) {
                 mark(Work.STOP_FAILED);
-                LOG.warn("{}: {} failed when the term ended; its work may go on", last.term, listener, e);
+                LOG.warn("{}: {} failed when the term ended; its work may still be running", last.term, listener, e);
             }
         }
 

@@ -115,7 +115,7 @@ final class RenewalRecorder {
     void failed(Exception cause) {
         note(Outcome.FAILED, cause);
         count(RenewOutcome.FAILED);
-        warn("it is not known whether the lease was renewed", cause);
+        warn("the outcome of a renewal is unknown", cause);
     }
 
     /** A refusal is a definite answer, so it counts only if the leader wrote without having read its record. */
@@ -162,6 +162,6 @@ final class RenewalRecorder {
                 what,
                 LeaseClock.seconds(term.remaining().toNanos()),
                 description);
-        LOG.debug("Lease {}: the cause", term.leaseName(), cause);
+        LOG.debug("Lease {}: stack trace of the failure", term.leaseName(), cause);
     }
 }

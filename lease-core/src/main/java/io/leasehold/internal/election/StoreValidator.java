@@ -46,10 +46,9 @@ public final class StoreValidator {
         LeaseSnapshot found = candidate.store().read();
         long highest = memory.highestEpoch();
         if (found.isStrayAfter(highest)) {
-            throw new LeaseStoreException("The lease at " + candidate.store().location() + " names epoch "
-                    + found.epoch() + ", and " + highest
-                    + " is the highest that is known: no term can have that number yet. Delete the record, or set its epoch"
-                    + " to that of the last leader in the log.");
+            throw new LeaseStoreException("The lease at " + candidate.store().location()
+                    + " has the implausibly high epoch " + found.epoch() + "; the highest known epoch is " + highest
+                    + ". Delete the record, or set its epoch to that of the last leader in the log.");
         }
         return found;
     }
@@ -138,9 +137,8 @@ public final class StoreValidator {
         if (head.newest().compareTo(named) < 0) {
             loss = "The state at " + states.location() + " was lost, or is an old one: it "
                     + (head.newest().equals(StateVersion.NONE) ? "is empty" : "ends with write " + head.newest())
-                    + ", and the last leader knew of write " + named
-                    + ". Nobody leads until it is restored. To begin with"
-                    + " what is there instead, empty the field 'state' of the newest term in the lease at "
+                    + ", but the last leader had reached write " + named + ". No instance leads until it is restored."
+                    + " To accept the loss instead, empty the field 'state' of the newest term in the lease at "
                     + candidate.store().location() + ".";
             throw new StateStoreException(loss);
         }

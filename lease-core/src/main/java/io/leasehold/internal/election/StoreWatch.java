@@ -61,7 +61,7 @@ final class StoreWatch {
         } catch (Throwable e) {
             if (!failed) {
                 LOG.warn(
-                        "{} gives no notifications of changes yet; it is read every renew interval instead",
+                        "Can't watch {} for changes yet; polling every renew interval instead",
                         store.location(),
                         e);
             }

@@ -129,7 +129,7 @@ public final class Json {
             require(fields.has(DIRECTORY, Long.class), "directory has the wrong type");
             require(
                     fields.get(DIRECTORY, Long.class) == directory,
-                    "it was written into another directory, of which this one is a copy");
+                    "it was written in another directory and copied to this one");
         }
         return record;
     }

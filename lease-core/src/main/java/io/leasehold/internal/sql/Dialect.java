@@ -284,14 +284,14 @@ public abstract class Dialect {
             String value = session.value(query);
             if (lossy.contains(value)) {
                 LOG.warn(
-                        "The database can lose the last acknowledged commits in a crash, and with them a lease or its state:"
-                                + " {} is {}. Set it to {}",
+                        "The database can lose the last acknowledged commits in a crash, including those of a lease or"
+                                + " its state, because {} is {}. Set it to {}",
                         setting,
                         value,
                         safe);
             }
         } catch (SQLException e) {
-            LOG.debug("The database does not tell whether it keeps acknowledged commits in a crash", e);
+            LOG.debug("Can't determine whether the database keeps acknowledged commits after a crash", e);
         }
     }
 }

@@ -105,7 +105,7 @@ final class GroupCommitter {
             workers.execute(this::writeAll);
         } catch (Throwable e) {
             stopWriting();
-            Failures.log(LOG, "No thread is left to write a lease's state; retrying", e);
+            Failures.log(LOG, "Can't start a thread to write a lease's state; retrying", e);
         }
     }
 

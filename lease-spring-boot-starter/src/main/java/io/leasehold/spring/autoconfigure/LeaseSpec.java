@@ -46,8 +46,8 @@ record LeaseSpec(
         if (name == null) {
             throw new LeaseConfigurationException(
                     "The lease has no name: neither lease.name nor spring.application.name is set.",
-                    "Set spring.application.name, or set lease.name to a text that all instances of this application, and"
-                            + " nothing else, share.");
+                    "Set spring.application.name, or set lease.name to a name that all instances of this application"
+                            + " share, and that no other application uses.");
         }
         try {
             return LeaseSettings.builder(name)
@@ -103,7 +103,7 @@ record LeaseSpec(
                     own != null && own.startAttempts() != null ? ownKey("start-attempts") : "lease.start-attempts";
             throw new LeaseConfigurationException(
                     "The property " + property + " is " + attempts
-                            + ", and a listener has to be started at least once.",
+                            + ", but a listener needs at least one start attempt.",
                     "Set it to 1 or more.");
         }
         return attempts;
@@ -169,7 +169,7 @@ record LeaseSpec(
         String setting = Objects.requireNonNull(e.setting());
         if (setting.equals("name")) {
             return new LeaseConfigurationException(
-                    "The lease's name, from " + nameSource() + ", breaks a rule: " + e.problem(), e.action(), e);
+                    "The lease's name, from " + nameSource() + ", is invalid: " + e.problem(), e.action(), e);
         }
         if (setting.equals("retry-delay") && usesVerifyDelay()) {
             setting = "verify-delay";
@@ -183,6 +183,6 @@ record LeaseSpec(
         }
         String asWritten = written == null ? " is not set, and its default" : ", set to '" + written + "',";
         return new LeaseConfigurationException(
-                "The property " + property + asWritten + " breaks a rule: " + e.problem(), e.action(), e);
+                "The property " + property + asWritten + " is invalid: " + e.problem(), e.action(), e);
     }
 }

@@ -136,15 +136,15 @@ final class Leases {
                 .toList();
         if (shared.isEmpty()) {
             throw new LeaseConfigurationException(
-                    "lease.spread is true, and all leases have partitions, which the instances share anyway.",
+                    "lease.spread is true, but all leases have partitions, which are spread anyway.",
                     "Remove lease.spread.");
         }
         LeaseSettings settings =
                 LeaseSpec.single(properties, context.getEnvironment()).settings(context.getEnvironment());
         if (properties.isPartitioned(settings.name())) {
             throw new LeaseConfigurationException(
-                    "The name of the partitioned lease '" + settings.name()
-                            + "' is the one that lease.spread uses for its own leases.",
+                    "The partitioned lease '" + settings.name()
+                            + "' has the name that lease.spread uses for its own leases.",
                     "Rename one of them.");
         }
         requireNoMemberNameClash(settings.name());

@@ -53,10 +53,9 @@ final class SingleInstanceStore implements UncontestedStore {
 
     private void requireNoLiveLeader(@Nullable LeaseRecord record) throws LeaseStoreException {
         if (record != null && !record.released() && record.expiresAt().isAfter(runtime.now())) {
-            throw new LeaseStoreException("lease.store is none, but " + record.holder()
-                    + " leads by the lease at " + configured.location()
-                    + ". Stop it, or set lease.store as it does. This instance leads once that lease is released or has"
-                    + " expired");
+            throw new LeaseStoreException("lease.store is none, but " + record.holder() + " holds the lease at "
+                    + configured.location() + ". Stop that instance, or use the same lease.store. This instance leads"
+                    + " once that lease is released or has expired");
         }
     }
 

@@ -131,7 +131,7 @@ final class StoreAdvice {
         if (!beansOf(DataSource.class.getName()).isEmpty()) {
             return isPresent("org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization")
                     ? null
-                    : new Missing("the module spring-boot-sql beside the DataSource", "Add spring-boot-starter-jdbc.");
+                    : new Missing("spring-boot-sql as well as the DataSource", "Add spring-boot-starter-jdbc.");
         }
         if (!beansOf("io.r2dbc.spi.ConnectionFactory").isEmpty()) {
             return new Missing(

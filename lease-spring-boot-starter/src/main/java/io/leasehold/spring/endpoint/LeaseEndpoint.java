@@ -145,7 +145,8 @@ final class LeaseEndpoint {
         Waits.pollWhile(() -> successor(lease, epoch) == null, SUCCESSOR_TIMEOUT);
         Leader next = successor(lease, epoch);
         return next == null
-                ? "Epoch " + epoch + " ends, but nobody has taken over within " + SUCCESSOR_TIMEOUT.toSeconds() + " s"
+                ? "Epoch " + epoch + " ends, but no instance has taken over within " + SUCCESSOR_TIMEOUT.toSeconds()
+                        + " s"
                 : "Epoch " + epoch + " has ended, and " + next.holder() + " leads with epoch " + next.epoch();
     }
 

@@ -85,7 +85,7 @@ record RequestRules(
             }
         }
         if (parser.nextToken() != null) {
-            throw RefusedRequestException.invalid("The body goes on after its JSON object. Post only one");
+            throw RefusedRequestException.invalid("The body has more content after its JSON object. Post only one");
         }
         return fields;
     }

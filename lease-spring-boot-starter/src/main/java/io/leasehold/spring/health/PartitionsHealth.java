@@ -46,7 +46,7 @@ final class PartitionsHealth implements Supplier<HealthReport> {
         if (!problems.isEmpty()) {
             report.status(Status.UNKNOWN)
                     .withDetail("problems", details(problems))
-                    .withDetail("reason", "The work on some partitions doesn't go on here.");
+                    .withDetail("reason", "The work on some partitions isn't running on this instance.");
         }
         String streamFailures = streamFailures();
         if (!streamFailures.isEmpty()) {

@@ -178,7 +178,7 @@ class InboundEndpoint {
     @Nullable
     String warning(boolean isBinding) {
         return isBinding
-                ? "Its binder gets an exception for a refused message. Check that it then delivers the message again"
+                ? "Its binder gets an exception for a refused message. Check that the binder redelivers the message"
                 : null;
     }
 

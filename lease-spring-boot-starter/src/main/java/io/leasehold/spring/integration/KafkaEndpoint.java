@@ -34,7 +34,7 @@ final class KafkaEndpoint extends ContainerEndpoint {
         return "Unless its container has stopImmediate set, a hand-over waits for all polled records, and may repeat them"
                 + (isBinding
                         ? ""
-                        : ". If it has a retry recoverer, that has to rethrow an Error among the causes, or a refused record is lost");
+                        : ". A retry recoverer must rethrow failures caused by an Error, or a refused message is lost");
     }
 
     /** Ends the consumer without a commit. After an exception, the container's error handler would skip the record. */

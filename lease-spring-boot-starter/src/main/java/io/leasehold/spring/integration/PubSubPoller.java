@@ -160,8 +160,9 @@ final class PubSubPoller extends InboundEndpoint {
         if (messages > 0 && !warned) {
             warned = true;
             LOG.warn(
-                    "Listener {} has given back {} fetched messages, because its source has maxFetchSize={}. Each of them"
-                            + " loses a delivery attempt. If the subscription has a dead-letter topic, set maxFetchSize to 1",
+                    "Listener {} has nacked {} fetched messages, because its source has maxFetchSize={}. Each of them"
+                            + " loses a delivery attempt. If the subscription has a dead-letter topic, set maxFetchSize"
+                            + " to 1",
                     poller.getComponentName(),
                     messages,
                     source.getMaxFetchSize());

@@ -94,7 +94,7 @@ final class StreamBinding extends EndpointGroup {
         if (unsupported) {
             throw Refusals.listener(
                     "The binding '" + name()
-                            + "' is to follow the lease, but its binder doesn't show its consumer endpoint.",
+                            + "' should follow the lease, but its binder doesn't expose its consumer endpoint.",
                     "If a BinderCustomizer sets a ConsumerEndpointCustomizer, define that as a bean instead. Otherwise, take the binding out of lease.listeners.");
         }
     }
@@ -113,7 +113,7 @@ final class StreamBinding extends EndpointGroup {
         }
         if (bindings.isReactive(name())) {
             warnings.add(
-                    "Its function is reactive. A hand-over doesn't wait for its messages, and can't give them back. Use a function that takes one message");
+                    "Its function is reactive. A hand-over doesn't wait for its messages, and can't return them to the broker. Use a function that takes one message");
         }
         return warnings;
     }

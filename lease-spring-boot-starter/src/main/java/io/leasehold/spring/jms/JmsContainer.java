@@ -86,8 +86,9 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
             container.setMessageListener(guarded(listener));
             if (container instanceof SimpleMessageListenerContainer) {
                 LOG.warn(
-                        "Listener {} runs in a SimpleMessageListenerContainer: while stopped it keeps its consumer, and"
-                                + " what the broker has sent to it waits there; prefer a DefaultMessageListenerContainer",
+                        "Listener {} uses a SimpleMessageListenerContainer, which keeps its consumer open while"
+                                + " stopped, so prefetched messages wait on a standby. Use a"
+                                + " DefaultMessageListenerContainer",
                         name());
             }
         }

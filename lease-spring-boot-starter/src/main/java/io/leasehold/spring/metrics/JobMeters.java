@@ -25,7 +25,7 @@ final class JobMeters {
         meters.gauge("lease.job.running", "1 during a scheduled run, else 0", job -> job.running() ? 1 : 0);
         meters.duration(
                 "lease.job.overdue",
-                "For how long a run has been due without completing; NaN on a standby",
+                "How long a run has been due without completing; NaN on a standby",
                 job -> lifecycle.lease().isHeld() ? job.overdue() : null);
         String runs = "Runs on this instance, by outcome";
         meters.counter("lease.job.runs", runs, JobStatus::successes, "outcome", "success");

@@ -109,7 +109,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                 () -> partitions.status().moved());
         binding.gauge(
                 "lease.partitions.problems",
-                "Problems that keep the work on partitions from going on at this instance",
+                "Problems that block the work on partitions on this instance",
                 () -> partitions.problems().size());
         ProblemGauges gauges = new ProblemGauges(partitions, registry, IN_A_SECOND);
         problems.add(gauges);
@@ -139,7 +139,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     () -> lease.settings().ttl());
             seconds(
                     "lease.remaining",
-                    "How long the term lasts if nothing more is confirmed; 0 on a standby",
+                    "How long the term lasts without a further confirmed renewal; 0 on a standby",
                     () -> status().remaining());
             seconds(
                     "lease.since.confirmed",
@@ -164,7 +164,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     () -> lifecycle.listeners().stage() == Stage.STOP_NOT_CONFIRMED ? 1 : 0);
             gauge(
                     "lease.messages.in.flight",
-                    "Messages being handled, and calls of @LeaderOnly methods being made",
+                    "Messages being handled, and calls of @LeaderOnly methods in progress",
                     () -> lifecycle.listeners().inFlight());
             counter(
                     "lease.messages.refused",
@@ -173,12 +173,12 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     () -> lifecycle.listeners().refusedMessages());
             counter(
                     "lease.calls.skipped",
-                    "Calls of @LeaderOnly methods left out because this process did not lead",
+                    "Calls of @LeaderOnly methods skipped because this process did not lead",
                     name,
                     () -> lifecycle.listeners().skippedCalls());
             counter(
                     "lease.listeners.start.failures",
-                    "Attempts to start the listeners that failed",
+                    "Failed attempts to start the listeners",
                     name,
                     () -> lifecycle.listeners().startFailures());
         }

@@ -37,7 +37,7 @@ final class ProblemGauges implements AutoCloseable {
         this.partitions = partitions;
         this.later = later;
         this.gauges = MultiGauge.builder("lease.partitions.problem")
-                .description("1 for a partition whose work doesn't go on at this instance")
+                .description("1 for a partition whose work is blocked on this instance")
                 .tag("name", partitions.name())
                 .register(registry);
     }

@@ -17,7 +17,7 @@ final class StreamMeters {
     static MeterGroup<StreamStatus> register(MeterRegistry registry, Streams streams, StreamStatus first) {
         MeterGroup<StreamStatus> meters =
                 new MeterGroup<>(registry, tags(first), first, () -> find(streams, first.name()));
-        meters.gauge("lease.stream.readings", "Open readings", StreamStatus::readings);
+        meters.gauge("lease.stream.readings", "Running calls of the stream's read()", StreamStatus::readings);
         meters.gauge(
                 "lease.stream.failing",
                 "1 during the back-off after a failure and while an event hangs, else 0",
@@ -28,8 +28,8 @@ final class StreamMeters {
                 StreamStatus::silence);
         meters.counter("lease.stream.handled", "Events or batches that have committed", StreamStatus::handled);
         meters.counter(
-                "lease.stream.reconnects", "Readings that ended while the term went on", StreamStatus::reconnects);
-        meters.counter("lease.stream.failures", "Readings that failed", StreamStatus::failures);
+                "lease.stream.reconnects", "Calls of read() that ended during a term", StreamStatus::reconnects);
+        meters.counter("lease.stream.failures", "Calls of read() that failed", StreamStatus::failures);
         meters.counter(
                 "lease.stream.positions.forgotten",
                 "Positions that the application has given up",

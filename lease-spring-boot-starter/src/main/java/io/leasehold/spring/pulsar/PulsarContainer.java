@@ -57,7 +57,7 @@ final class PulsarContainer extends ListenerContainer implements ListenerOwner {
         } else if (!warned) {
             warned = true;
             LOG.warn(
-                    "Listener {}: a {} has no place for a guard",
+                    "Listener {}: can't add a lease check before each message to a {}",
                     name(),
                     container.getClass().getName());
         }

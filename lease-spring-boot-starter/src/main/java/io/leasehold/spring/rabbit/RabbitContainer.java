@@ -105,7 +105,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
                 return guarded(listener, proxy -> ChannelAwareAdapter.addTo(proxy, listener));
             }
         } catch (AopConfigException e) {
-            LOG.debug("Listener {}: {} can't have a subclass", name(), listener.getClass(), e);
+            LOG.debug("Listener {}: can't create a subclass proxy of {}", name(), listener.getClass(), e);
         }
         return guarded(listener);
     }
@@ -130,7 +130,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         stop.beforeStart();
         super.start();
         if (!container.isActive()) {
-            throw new IllegalStateException("Listener " + name() + " was being stopped while it was to start");
+            throw new IllegalStateException("Listener " + name() + " couldn't start, because it was being stopped");
         }
     }
 
@@ -183,9 +183,9 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
                 && returns.longValue() > 1
                 && warned.compareAndSet(false, true)) {
             LOG.warn(
-                    "Listener {} begins with a message that was returned {} times. Each hand-over returns the prefetched"
-                            + " messages, 250 by default, and a quorum queue drops or dead-letters them at its delivery-limit."
-                            + " Set spring.rabbitmq.listener.{}.prefetch to 1, or raise that limit",
+                    "Listener {} received a first message that was requeued {} times. Each hand-over requeues the"
+                            + " prefetched messages, 250 by default, and a quorum queue drops or dead-letters them at"
+                            + " its delivery-limit. Set spring.rabbitmq.listener.{}.prefetch to 1, or raise that limit",
                     name(),
                     returns,
                     container instanceof SimpleMessageListenerContainer ? "simple" : "direct");

@@ -32,9 +32,8 @@ final class RedisChannelContainer extends ListenerContainer implements OptionalC
             container.setAutoStartup(false);
         } else if (container.isAutoStartup()) {
             throw new LeaseConfigurationException(
-                    "'" + name()
-                            + "' is to follow the lease, but starts by itself. Spring Data Redis 3, which comes with Spring"
-                            + " Boot 3.5, has no setting to prevent that.",
+                    "'" + name() + "' should follow the lease, but starts by itself. Spring Data Redis 3, which comes"
+                            + " with Spring Boot 3.5, has no setting to prevent that.",
                     "Create the bean as a subclass of " + container.getClass().getName()
                             + " whose isAutoStartup() returns false.");
         }

@@ -248,8 +248,8 @@ public final class TestLease {
         for (long polls = 0; !condition.getAsBoolean(); polls++) {
             if (polls * POLL_INTERVAL_MS > TIMEOUT.toMillis()) {
                 LeaderLifecycle lifecycle = application.get();
-                throw new IllegalStateException("The application does not " + what + ": "
-                        + lifecycle.lease().status() + ", " + lifecycle.listeners());
+                throw new IllegalStateException("The application did not " + what + ": " + lifecycle.lease().status()
+                        + ", " + lifecycle.listeners());
             }
             try {
                 Thread.sleep(POLL_INTERVAL_MS);

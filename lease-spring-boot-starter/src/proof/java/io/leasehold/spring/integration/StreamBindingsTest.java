@@ -54,7 +54,7 @@ class StreamBindingsTest {
     void aBinderThatHidesItsEndpointFailsTheStart() {
         assertThatThrownBy(() -> start(Hiding.class))
                 .hasMessageContaining("'orders-in-0'")
-                .hasMessageContaining("doesn't show its consumer endpoint");
+                .hasMessageContaining("doesn't expose its consumer endpoint");
         assertThat(server.requestedStreams()).isZero();
     }
 

@@ -88,7 +88,7 @@ class JmsTopicTest extends ListenerContract {
         await().until(container::isRunning);
         replica.lease().stepDown();
         await().until(() -> !container.isRunning());
-        assertThat(output).containsOnlyOnce("Listener bean runs in a SimpleMessageListenerContainer");
+        assertThat(output).containsOnlyOnce("Listener bean uses a SimpleMessageListenerContainer");
     }
 
     private ListeningReplica startWith(AbstractMessageListenerContainer container, String... properties) {

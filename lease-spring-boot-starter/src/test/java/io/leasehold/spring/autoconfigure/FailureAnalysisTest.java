@@ -59,7 +59,7 @@ class FailureAnalysisTest {
 
         assertThat(output)
                 .contains("APPLICATION FAILED TO START")
-                .contains("The property " + property + ", set to '" + value + "', breaks a rule: ")
+                .contains("The property " + property + ", set to '" + value + "', is invalid: ")
                 .containsPattern("Action:\\s+\\w+");
     }
 
@@ -93,18 +93,18 @@ class FailureAnalysisTest {
     void aBlankNameIsExplained(CapturedOutput output) {
         refuse("lease.name= ", "lease.file.path=" + directory);
 
-        assertThat(output).contains("lease.name").contains("not only blanks");
+        assertThat(output).contains("lease.name").contains("must not be blank");
     }
 
     @Test
     void aNameThatBreaksARuleIsSaidToComeFromWhereItDoes(CapturedOutput output) {
         String path = "lease.file.path=" + directory;
         refuse("spring.application.name=" + "x".repeat(201), path);
-        assertThat(output).contains("The lease's name, from spring.application.name, breaks a rule");
+        assertThat(output).contains("The lease's name, from spring.application.name, is invalid");
         refuse("lease.name=" + "x".repeat(1_000_000), path);
-        assertThat(output).contains("The lease's name, from lease.name, breaks a rule");
+        assertThat(output).contains("The lease's name, from lease.name, is invalid");
         refuse("lease.leases[" + "x".repeat(201) + "].ttl=30s", path);
-        assertThat(output).contains("The lease's name, from lease.leases, breaks a rule");
+        assertThat(output).contains("The lease's name, from lease.leases, is invalid");
         assertThat(output.getAll()).doesNotContain("x".repeat(300));
     }
 
@@ -189,13 +189,13 @@ class FailureAnalysisTest {
         Path link = Files.createSymbolicLink(directory.resolve("link"), lease);
         refuse("lease.name=orders", "lease.file.path=" + lease, "lease.state.path=" + link);
 
-        assertThat(output).contains("lease.state.path and lease.file.path are one directory");
+        assertThat(output).contains("lease.state.path and lease.file.path are the same directory");
         refuse(
                 "lease.name=orders",
                 "lease.file.path=" + directory.resolve("new"),
                 "lease.state.path=" + directory.resolve("x/../new"));
         assertThat(output)
-                .contains("are one directory, " + directory.toRealPath().resolve("new"));
+                .contains("are the same directory, " + directory.toRealPath().resolve("new"));
     }
 
     @Test
@@ -249,7 +249,7 @@ class FailureAnalysisTest {
         refuse("lease.name=orders", "lease.file.path=" + directory.resolve("lease"), "lease.listeners=eager");
 
         assertThat(output)
-                .contains("'eager' is to follow the lease, but starts by itself")
+                .contains("'eager' should follow the lease, but starts by itself")
                 .contains("isAutoStartup()");
     }
 

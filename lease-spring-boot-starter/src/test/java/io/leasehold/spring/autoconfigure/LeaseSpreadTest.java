@@ -121,6 +121,6 @@ class LeaseSpreadTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .rootCause()
-                        .hasMessageContaining("is the one that lease.spread uses"));
+                        .hasMessageContaining("has the name that lease.spread uses"));
     }
 }

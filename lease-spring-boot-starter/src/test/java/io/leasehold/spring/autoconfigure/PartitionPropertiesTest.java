@@ -55,7 +55,7 @@ class PartitionPropertiesTest {
     void aTimeOutOfRangeIsRefusedWithThePropertyAndTheRule(String property, String value) {
         runner.withPropertyValues(property + "=" + value)
                 .run(context -> assertThat(context.getStartupFailure())
-                        .hasMessageContaining("The property " + property + ", set to '" + value + "', breaks a rule")
+                        .hasMessageContaining("The property " + property + ", set to '" + value + "', is invalid")
                         .hasMessageContaining("between 1 ms and 365 days")
                         .hasMessageContaining("Choose a time in that range"));
     }

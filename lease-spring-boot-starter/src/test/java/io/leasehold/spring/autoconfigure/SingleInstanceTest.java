@@ -96,7 +96,7 @@ class SingleInstanceTest {
             alone().withPropertyValues(path()).run(context -> {
                 LeaderLease lease = context.getBean(LeaderLease.class);
                 await().until(() ->
-                        output.getAll().contains("but " + elected.status().holder() + " leads by the lease at"));
+                        output.getAll().contains("but " + elected.status().holder() + " holds the lease at"));
                 assertThat(lease.isHeld()).isFalse();
                 elected.close();
                 await().until(lease::isHeld);

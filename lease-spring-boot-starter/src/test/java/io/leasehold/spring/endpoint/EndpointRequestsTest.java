@@ -121,7 +121,7 @@ class EndpointRequestsTest {
             assertAnswer(send("POST", path, "{\"last\":\"1\",\n}"), 400, "line 2, column 1", "trailing comma");
             assertAnswer(send("POST", path, "{\"last\":confidential}"), 400, "isn't valid JSON");
             assertAnswer(send("POST", path, "{\"last\":\"1\""), 400, "end-of-input");
-            assertAnswer(send("POST", path, "{} {}"), 400, "goes on after");
+            assertAnswer(send("POST", path, "{} {}"), 400, "has more content after");
             assertAnswer(send("POST", path, "[\"confidential\"]"), 400, "isn't a JSON object");
             assertAnswer(send("POST", path, "{\"last\":[1]}"), 400, "'last' is an array");
             assertAnswer(send("POST", path, "{\"last\":{}}"), 400, "'last' is an object");

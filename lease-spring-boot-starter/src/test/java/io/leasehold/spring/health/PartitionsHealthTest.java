@@ -56,9 +56,9 @@ class PartitionsHealthTest {
 
     @ParameterizedTest
     @CsvSource({
-        "begin_fails, 1, UNKNOWN, doesn't go on",
+        "begin_fails, 1, UNKNOWN, isn't running",
         "begin_fails, 2, DOWN, Fix the cause",
-        "begin_hangs, 1, UNKNOWN, doesn't go on",
+        "begin_hangs, 1, UNKNOWN, isn't running",
         "begin_hangs, 2, DOWN, restart this instance"
     })
     @Tag("slow")

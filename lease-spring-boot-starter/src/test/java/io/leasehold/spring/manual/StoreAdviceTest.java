@@ -108,7 +108,7 @@ class StoreAdviceTest {
                 .hasMessageContaining("DataSourceAutoConfiguration is excluded");
         assertThat(failure(jdbc.withBean(DataSource.class, StoreAdviceTest::database)
                         .withClassLoader(new FilteredClassLoader(DependsOnDatabaseInitialization.class))))
-                .hasMessageContaining("spring-boot-sql beside the DataSource");
+                .hasMessageContaining("spring-boot-sql as well as the DataSource");
     }
 
     @ParameterizedTest

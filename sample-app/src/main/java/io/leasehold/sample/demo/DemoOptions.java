@@ -60,7 +60,7 @@ record DemoOptions(Duration ttl, Duration publishEvery, Duration calm, Duration 
             throw new IllegalArgumentException("Not a duration such as 3s or 100ms: " + arg, e);
         }
         if (duration.toMillis() <= 0) {
-            throw new IllegalArgumentException("At least a millisecond is needed: " + arg);
+            throw new IllegalArgumentException("The duration must be at least 1 ms: " + arg);
         }
         return duration;
     }

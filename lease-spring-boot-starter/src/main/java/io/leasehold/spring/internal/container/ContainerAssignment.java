@@ -149,7 +149,7 @@ final class ContainerAssignment {
                             + (other.getKey().equals(name)
                                     ? ""
                                     : " It shares an endpoint with '" + other.getKey() + "'."),
-                    "Let it follow one of them, by lease.leases.*.listeners or @LeaderOnly.");
+                    "Assign it to only one of them, with lease.leases.*.listeners or @LeaderOnly.");
         });
         if (ambiguous.contains(name)) {
             throw Refusals.listener(
@@ -199,10 +199,10 @@ final class ContainerAssignment {
             lease.group().add(ContainerAdapter.ACCESSOR.get(bean));
         } else if (complete) {
             throw Refusals.listener(
-                    "The listener '" + name + "' is to follow the lease '" + lease.name()
-                            + "', but it is neither a listener's id nor the name of a lifecycle bean. Listener containers"
-                            + " found: " + found.keySet() + ".",
-                    "Correct the name in lease.listeners, or give the listener that id. If it is a method and no listener,"
+                    "The listener '" + name + "' should follow the lease '" + lease.name() + "', but it is neither a"
+                            + " listener's id nor the name of a lifecycle bean. Listener containers found: "
+                            + found.keySet() + ".",
+                    "Correct the name in lease.listeners, or give the listener that id. If it is an ordinary method,"
                             + " annotate it with @LeaderOnly.");
         }
     }

@@ -52,7 +52,7 @@ public final class ContainerGroup implements MessageGate.Group {
     /** @param startAttempts consecutive failures of a container after which the leader offers the lease */
     ContainerGroup(LeaderLease lease, int startAttempts, TermPreparation preparation, LeaseRuntime runtime) {
         if (startAttempts < 1) {
-            throw new IllegalArgumentException("startAttempts is " + startAttempts + ", and must be 1 or more");
+            throw new IllegalArgumentException("startAttempts is " + startAttempts + ", but must be 1 or more");
         }
         this.lease = lease;
         this.startAttempts = startAttempts;
@@ -170,7 +170,7 @@ public final class ContainerGroup implements MessageGate.Group {
             holdBack();
             withSupervisor(TermSupervisor::poll);
         } catch (RuntimeException e) {
-            LOG.warn("Lease {}: can't hold back or check a listener container; retrying", name(), e);
+            LOG.warn("Lease {}: can't check a listener container, or keep it from starting; retrying", name(), e);
         } finally {
             reconciling.set(false);
         }
@@ -250,8 +250,8 @@ public final class ContainerGroup implements MessageGate.Group {
         List<String> overdue = names(busy);
         if (!overdue.isEmpty()) {
             LOG.warn(
-                    "Lease {}: listeners {} were started on this standby, and didn't stop within the drain timeout. This"
-                            + " instance can't lead before they have stopped",
+                    "Lease {}: listeners {} were started on this standby, and didn't stop within the drain timeout."
+                            + " This instance can't lead until they have stopped",
                     name(),
                     overdue);
         }
@@ -267,8 +267,8 @@ public final class ContainerGroup implements MessageGate.Group {
     void warnIfOverdue(Lease ended) {
         if (progress.becomesOverdue(ended)) {
             LOG.warn(
-                    "Lease {}, epoch {}: work didn't stop in time: listeners {}, and {} calls of @LeaderOnly methods. This"
-                            + " instance can't lead again before they return",
+                    "Lease {}, epoch {}: work didn't stop in time: listeners {}, and {} calls of @LeaderOnly methods."
+                            + " This instance can't lead again until they return",
                     ended.name(),
                     ended.epoch(),
                     names(ManagedContainer::isStopping),

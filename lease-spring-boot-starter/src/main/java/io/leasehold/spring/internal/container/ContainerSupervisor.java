@@ -137,7 +137,7 @@ final class ContainerSupervisor {
             report(streak.takesTooLong(subject(), cause), cause, null);
         } else if (state == State.SLOW && hasLasted(TTLS_UNTIL_HANGING)) {
             enter(State.HANGING);
-            String cause = "it did not start within " + TTLS_UNTIL_HANGING + " ttls";
+            String cause = "it did not start within " + TTLS_UNTIL_HANGING + " times the ttl";
             report(streak.failed(subject(), Kind.CONNECTION, cause), cause, null);
         }
     }

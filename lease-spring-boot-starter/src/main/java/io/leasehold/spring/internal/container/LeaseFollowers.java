@@ -205,7 +205,7 @@ public final class LeaseFollowers
         for (ManagedContainer container : lease.group().containers()) {
             if (container.startsByItself()) {
                 throw Refusals.listener(
-                        "'" + container.name() + "' is to follow the lease, but starts by itself.",
+                        "'" + container.name() + "' should follow the lease, but starts by itself.",
                         "Let its isAutoStartup() return false, or take it out of lease.listeners.");
             }
         }

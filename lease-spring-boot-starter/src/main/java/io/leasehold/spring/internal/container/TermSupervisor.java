@@ -141,7 +141,7 @@ final class TermSupervisor {
     private void warnOnce(String failure, String consequence) {
         if (warnings.add(consequence)) {
             LOG.warn(
-                    "Lease {}: {}. It is retried, and the other work goes on. {}",
+                    "Lease {}: {}. It is retried, and the other work continues. {}",
                     term.leaseName(),
                     failure,
                     consequence);

@@ -109,9 +109,9 @@ final class CatchUpJob implements ScheduledJob {
         Instant latest = due.isAfter(now) ? due : schedule.latest(due, now);
         boolean isTooLate = isTooLate(latest, now);
         if (isTooLate) {
-            history.missed(current, latest, "It is later than its catchUp of " + limit);
+            history.missed(current, latest, "The delay exceeds its catchUp of " + limit);
         } else if (latest.isAfter(due)) {
-            history.missed(current, due, "A later time runs instead");
+            history.missed(current, due, "A later scheduled run replaces it");
         }
         Instant time = isTooLate ? schedule.after(latest, latest) : latest;
         ScheduledRun run =
@@ -237,11 +237,11 @@ final class CatchUpJob implements ScheduledJob {
         Instant time = failed.run().time();
         Instant begin = now.plus(failed.backOff());
         if (isTooLate(time, begin) || !begin.isBefore(schedule.after(time, now))) {
-            history.missed(failed.term(), time, "The store has failed it, and no time is left for a retry");
+            history.missed(failed.term(), time, "It failed because of the store, and no time is left for a retry");
             return false;
         }
         LOG.warn(
-                "{}: the transaction's database or the store has failed the job {}; retrying its run for {} at {}",
+                "{}: the job {} failed because of its database or the store; retrying its run for {} at {}",
                 failed.term(),
                 history.name(),
                 time,

@@ -53,7 +53,7 @@ final class RecordEntry {
         if (found == null || found.updated().isAfter(now.plus(MAX_CLOCK_LEAD))) {
             if (text != null) {
                 LOG.warn(
-                        "{}: the record of the job {} is damaged, or more than a day ahead of this clock. The job"
+                        "{}: the record of the job {} is damaged, or is dated more than a day in the future. The job"
                                 + " counts as new",
                         term,
                         name);

@@ -31,7 +31,7 @@ final class LateResults {
             return null;
         }
         String waiting = waitingFor(type);
-        return waiting == null ? null : "Let it return nothing, and wait for the result in the method" + waiting + ".";
+        return waiting == null ? null : "Make it return void, and wait for the result in the method" + waiting + ".";
     }
 
     private static @Nullable String waitingFor(Class<?> type) {

@@ -160,7 +160,7 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
     private LeaseConfigurationException refusedCallback() {
         return Refusals.listener(
                 "@LeaderOnly on " + this
-                        + " has no effect: Spring calls it on every instance when it makes or destroys the bean.",
+                        + " has no effect: Spring calls it on every instance when it creates or destroys the bean.",
                 "Listen to the events LeadershipAcquired and LeadershipLost instead.");
     }
 
@@ -170,7 +170,7 @@ public record LeaderOnlyMethod(Class<?> type, Method method) {
             throw Refusals.listener(
                     "@LeaderOnly on " + this + ", which returns "
                             + method.getReturnType().getSimpleName() + ": a skipped call has nothing to return.",
-                    "Let it return nothing, or an Optional.");
+                    "Make it return void or an Optional.");
         }
     }
 

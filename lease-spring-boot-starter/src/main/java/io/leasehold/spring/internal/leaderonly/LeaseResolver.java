@@ -49,7 +49,7 @@ public final class LeaseResolver {
                             + ", and the leases are "
                             + all.stream().map(LeaseWork::name).toList()
                             + ".",
-                    "Let it name one of them.");
+                    "Name one of them in the annotation.");
         }
         return matching.get(0);
     }

@@ -132,7 +132,7 @@ final class MessageSources {
             throw Refusals.listener(
                     "@LeaderOnly on " + bean.type().getName()
                             + " has no effect: the class has no listener method and no" + " @Scheduled method.",
-                    "Annotate the methods that only the leader is to run.");
+                    "Annotate the methods that only the leader should run.");
         }
     }
 

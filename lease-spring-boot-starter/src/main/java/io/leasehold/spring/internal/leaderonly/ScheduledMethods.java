@@ -102,7 +102,7 @@ final class ScheduledMethods {
         Duration time = toDuration(text);
         if (time.compareTo(Duration.ofSeconds(1)) < 0 || time.compareTo(LONGEST) > 0) {
             throw new LeaseConfigurationException(
-                    problem + " is wrong: '" + text + "' isn't a duration from 1s to 366d.",
+                    problem + " is invalid: '" + text + "' isn't a duration from 1s to 366d.",
                     "Write " + meaning + ", with its unit, such as 30m, 6h or PT6H.");
         }
         return time;

@@ -30,7 +30,7 @@ public final class Acknowledgements {
         } while (pending.getAsBoolean() && handled.getAsLong() != before);
         if (pending.getAsBoolean()) {
             LOG.warn(
-                    "Listener {} has stopped with unacknowledged messages, which the next leader gets late. Check that its source is reachable, and that its handler acks or nacks every message",
+                    "Listener {} has stopped with unacknowledged messages, so they reach the next leader late. Check that its source is reachable, and that its handler acks or nacks every message",
                     listener);
         }
     }

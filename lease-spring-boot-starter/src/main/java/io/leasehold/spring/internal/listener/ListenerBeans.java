@@ -92,7 +92,7 @@ public final class ListenerBeans implements HandlerSources, SmartLifecycle {
         if (following.isEmpty() && AnnotatedElementUtils.hasAnnotation(handler.method(), LeaderOnly.class)) {
             throw Refusals.listener(problem + " A standby would consume messages and skip them.", remedy);
         }
-        LOG.warn("{} It consumes on a standby, unless it is one of {}. {}", problem, following, remedy);
+        LOG.warn("{} The container also consumes on standbys, unless it is one of {}. {}", problem, following, remedy);
     }
 
     private boolean isListener(Handler handler) {

@@ -79,7 +79,7 @@ public record LeaseRuntime(LeaseClock clock, Executor workers, Timer timer) {
             workers.execute(task);
             return true;
         } catch (RuntimeException | Error e) {
-            Failures.log(LOG, "No thread is left for the leases' work; retrying", e);
+            Failures.log(LOG, "Can't start a thread for the leases' work; retrying", e);
             return false;
         }
     }

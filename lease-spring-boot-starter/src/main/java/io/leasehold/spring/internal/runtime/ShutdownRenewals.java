@@ -119,8 +119,9 @@ public final class ShutdownRenewals {
         } catch (ExecutionException | TimeoutException e) {
             terms.get()
                     .forEach(term -> LOG.warn(
-                            "Lease {}: its work is still running at the end of the shutdown, so it expires instead of being"
-                                    + " released. If the work only takes long, lengthen spring.lifecycle.timeout-per-shutdown-phase",
+                            "Lease {}: its work is still running at the end of the shutdown, so the lease expires"
+                                    + " instead of being released. If the work needs more time, raise"
+                                    + " spring.lifecycle.timeout-per-shutdown-phase",
                             term.leaseName()));
         } finally {
             end();

@@ -77,9 +77,10 @@ public final class EarlyRollback implements TransactionSynchronization {
         if (TransactionSynchronizationManager.getSynchronizations().stream()
                 .anyMatch(each -> each instanceof EarlyRollback early && early.found != Dialect.Rollback.NONE)) {
             throw new IllegalStateException(
-                    "The database may have rolled this transaction back, as it does after a deadlock,"
-                            + " so its checkpoint can't commit. The work has caught the exception of a statement, and an implicit"
-                            + " commit hides its effect. Use delete instead of truncate, and run other DDL outside the transaction");
+                    "The database may have rolled this transaction back, as it does after a deadlock, so its checkpoint"
+                            + " can't commit. The work has caught an SQL exception, and an implicit commit hides"
+                            + " whether it caused a rollback. Use delete instead of truncate, and run other DDL outside"
+                            + " the transaction");
         }
     }
 

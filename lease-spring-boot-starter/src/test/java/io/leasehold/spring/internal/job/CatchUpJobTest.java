@@ -180,7 +180,7 @@ class CatchUpJobTest {
 
         Instance next = cluster.lead("01 08:00:01", Nightly.class);
 
-        assertThat(log).contains("has no completed run for 2030-06-01T02:00:00Z", "later than its catchUp of PT6H");
+        assertThat(log).contains("has no completed run for 2030-06-01T02:00:00Z", "exceeds its catchUp of PT6H");
         assertThat(next.job().missed()).isOne();
         assertThat(next.job().overdue()).isGreaterThan(Duration.ofHours(6));
         next.runUntil("02 02:00");

@@ -141,7 +141,7 @@ class RegularJobTest {
         cluster.lead("01 01:00", Nightly.class).runUntil("01 02:00");
 
         assertThat(cluster.runs()).containsExactly(at("20 02:00"), at("01 02:00"));
-        assertThat(log).contains("more than a day ahead of this clock");
+        assertThat(log).contains("more than a day in the future");
     }
 
     @Test

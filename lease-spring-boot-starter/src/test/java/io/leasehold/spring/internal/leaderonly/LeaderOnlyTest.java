@@ -221,10 +221,10 @@ class LeaderOnlyTest {
 
     @Test
     void everyKindOfInitOrDestroyMethodIsRefused() {
-        assertRefused(Initializing.class, "makes or destroys the bean");
-        assertRefused(Closing.class, "makes or destroys the bean");
+        assertRefused(Initializing.class, "creates or destroys the bean");
+        assertRefused(Closing.class, "creates or destroys the bean");
         runner().withBean(Work.class, Work::new, definition -> definition.setInitMethodName("run"))
-                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("makes or destroys the bean"));
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("creates or destroys the bean"));
     }
 
     @Test

@@ -65,7 +65,7 @@ final class LeasePaths {
         String shared = files.shared().lease();
         if (shared == null) {
             throw new LeaseConfigurationException(
-                    "lease.file.path is not set: the lease is to be kept in files, and there is no directory for them.",
+                    "lease.file.path is not set, but the file store needs a directory for the lease.",
                     "Set lease.file.path"
                             + (files.leases().containsKey(name) ? " or " + ownProperty("file.path") : "")
                             + " to a directory on a file system that all instances share.");
@@ -86,12 +86,12 @@ final class LeasePaths {
             return lease().resolve("state");
         } else {
             throw new LeaseConfigurationException(
-                    "lease.state.path is not set: the state is to be kept in files, and there is no directory for them.",
+                    "lease.state.path is not set, but the file store needs a directory for the state.",
                     "Set lease.state.path to a directory on a file system that all instances share.");
         }
         if (isLeaseSet() && real(state).equals(real(lease()))) {
             throw new LeaseConfigurationException(
-                    stateProperty() + " and " + leaseProperty() + " are one directory, " + real(state) + ".",
+                    stateProperty() + " and " + leaseProperty() + " are the same directory, " + real(state) + ".",
                     "Set " + stateProperty() + " to a directory of its own, or leave it out.");
         }
         return state;
@@ -129,7 +129,8 @@ final class LeasePaths {
                     ? "Set lease.name, and use"
                     : "Set " + ownProperty(property.substring("lease.".length())) + ", or use";
             throw new LeaseConfigurationException(
-                    "The lease '" + name + "' has no directory: its name cannot be that of one below " + property + ".",
+                    "The lease '" + name + "' has no directory: its name isn't valid for a subdirectory of " + property
+                            + ".",
                     remedy + " only letters, digits, '.', '_' and '-' in the name.");
         }
         return path.resolve(name + suffix);

@@ -21,7 +21,7 @@ public final class LeaseDataSources {
                 return beans.getBean(name, DataSource.class);
             } catch (NoSuchBeanDefinitionException | BeanNotOfRequiredTypeException e) {
                 throw new LeaseConfigurationException(
-                        "lease.jdbc.data-source is '" + name + "', and there is no such DataSource bean.",
+                        "lease.jdbc.data-source is '" + name + "', but there is no such DataSource bean.",
                         "Set it to one of " + names + ".",
                         e);
             }

@@ -71,10 +71,10 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
                 "lease.jdbc.initialize-schema is " + mode.name().toLowerCase(Locale.ROOT) + ", but the tables "
                         + tables.leases() + " and " + tables.states() + " can't be created or migrated: "
                         + cause.getMessage(),
-                "Let the database user create and alter these tables. Or run a script of the library's jar as a user who"
-                        + " may: io/leasehold/jdbc/schema-<database>.sql for a missing table, or migrate-1-to-2-<database>.sql"
-                        + " for a table of an earlier release. The application's user then needs only select, insert and"
-                        + " update on both tables.",
+                "Let the database user create and alter these tables. Or run a script of the library's jar as a"
+                        + " privileged user: io/leasehold/jdbc/schema-<database>.sql for a missing table, or"
+                        + " migrate-1-to-2-<database>.sql for a table of an earlier release. The application's user"
+                        + " then needs only select, insert and update on both tables.",
                 failure);
     }
 

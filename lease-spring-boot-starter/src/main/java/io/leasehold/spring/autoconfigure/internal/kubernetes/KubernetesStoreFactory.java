@@ -69,7 +69,7 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
             return opening.apply(api, name);
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
-                    "The name of the lease's object, from " + nameSource() + ", breaks a rule: " + e.getMessage() + ".",
+                    "The name of the lease's object, from " + nameSource() + ", is invalid: " + e.getMessage() + ".",
                     namedLeases
                             ? "Give the lease another name."
                             : "Set lease.kubernetes.name to a name that Kubernetes allows.",
@@ -90,14 +90,14 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
         }
         if (clients.stream().findAny().isPresent()) {
             throw new LeaseConfigurationException(
-                    "There are several KubernetesClient beans, and it is not known which one reaches the lease.",
+                    "There are several KubernetesClient beans, so Leasehold can't choose one for the lease.",
                     "Mark one of them as @Primary, or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         try (KubernetesClient own = new KubernetesClientBuilder().build()) {
             return connect(own, options);
         } catch (KubernetesClientException e) {
             throw new LeaseConfigurationException(
-                    "No client of Kubernetes can be made: " + e.getMessage(),
+                    "Can't create a Kubernetes client: " + e.getMessage(),
                     "If the client's implementation is missing, add the library io.fabric8:kubernetes-client. Otherwise,"
                             + " correct the kubeconfig file or its certificates, or define a KubernetesClient bean.",
                     e);
@@ -119,9 +119,9 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
         }
         if (namedLeases || spread) {
             throw new LeaseConfigurationException(
-                    "lease.kubernetes.name is set beside " + (spread ? "lease.spread" : "lease.leases")
-                            + ", and several leases cannot share one object.",
-                    "Leave it out: each lease is called by its name.");
+                    "lease.kubernetes.name is set together with " + (spread ? "lease.spread" : "lease.leases")
+                            + ", but several leases cannot share one object.",
+                    "Remove it. Each object is then named after its lease.");
         }
         return objectName;
     }

@@ -76,7 +76,7 @@ public final class MongoStoreFactory extends ServerStoreFactory {
         }
         if (clients.stream().findAny().isPresent()) {
             throw new LeaseConfigurationException(
-                    "There are several MongoClient beans, and it is not known which one reaches the lease.",
+                    "There are several MongoClient beans, so Leasehold can't choose one for the lease.",
                     "Mark one of them as @Primary, or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         throw new LeaseConfigurationException(

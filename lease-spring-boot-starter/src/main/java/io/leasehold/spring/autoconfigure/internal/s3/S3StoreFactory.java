@@ -92,7 +92,7 @@ public final class S3StoreFactory extends ServerStoreFactory {
         }
         if (clients.stream().findAny().isPresent()) {
             throw new LeaseConfigurationException(
-                    "There are several S3Client beans, and it is not known which one reaches the lease.",
+                    "There are several S3Client beans, so Leasehold can't choose one for the lease.",
                     "Mark one of them as @Primary, or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         if (ownClient == null) {
