@@ -18,7 +18,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** The README's three examples and a RabbitMQ listener. The table {@code handled} shows which instance got an event or a message. */
+/** The README's examples, a stream and a RabbitMQ listener. The table {@code handled} shows which instance got an event or a message. */
 @EnableAutoConfiguration
 @EnableScheduling
 @Import({OrderReader.class, OrderStream.class, OrderListener.class, BootVersionShop.Payments.class})

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** The README's listener, with the real adapter on a mocked client. {@code PubSubTest} runs this set-up on the real client. */
+/** The manual's listener for Spring Integration, on a mocked client. {@code PubSubTest} runs this set-up on the real client. */
 @SuppressWarnings("FutureReturnValueIgnored")
 class OrderListenerTest {
     private final List<Consumer<ConvertedBasicAcknowledgeablePubsubMessage<String>>> subscriptions =
