@@ -67,7 +67,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         try {
             return table.identity.withCheck(transaction, join);
         } catch (SQLException e) {
-            LOG.debug("A transaction's connection has failed; its fence will report that", e);
+            LOG.debug("A transaction's connection has failed; the commit will report the error", e);
             return null;
         }
     }

@@ -89,7 +89,7 @@ final class TableIdentity {
             }
             other = read(presumed, connection);
         } catch (SQLException e) {
-            LOG.debug("A transaction's connection has failed; its fence will report that", e);
+            LOG.debug("A transaction's connection has failed; the commit will report the error", e);
             return false;
         }
         return !isOwn(query, other)

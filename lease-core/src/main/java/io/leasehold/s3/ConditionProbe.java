@@ -90,7 +90,7 @@ final class ConditionProbe {
         }
         boolean created = accepts(spare, null);
         if (created && accepts(spare, null)) {
-            return "it replaced an object in spite of If-None-Match";
+            return "it replaced an object despite If-None-Match";
         }
         // The refusals below prove something only in the form of If-Match that the server accepts.
         String etag = replaceSpare();
@@ -103,7 +103,7 @@ final class ConditionProbe {
 
     private String createdMissing() {
         return "it created the missing object " + requests.location(missing)
-                + " in spite of If-Match (delete that object once the server is fixed)";
+                + " despite If-Match (delete that object once the server is fixed)";
     }
 
     /**

@@ -39,7 +39,7 @@ public class StateFenceException extends RuntimeException {
      */
     public StateFenceException(String location, long epoch) {
         super("The state at " + location + " was changed or set back after its leader, epoch " + epoch
-                + ", had written it. The change is kept: this term ends, and the next one begins with it.");
+                + ", had written it. This term ends, and the next term starts from the changed state.");
         this.ownEpoch = epoch;
         this.foundEpoch = epoch;
         this.foreignChange = true;

@@ -100,7 +100,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                 () -> partitions.status().share());
         binding.gauge(
                 "lease.partitions.free",
-                "Partitions without an owner, or whose owner is silent or can't begin them",
+                "Partitions without an owner, or whose owner is unresponsive or can't start their work",
                 () -> partitions.status().free());
         binding.counter(
                 "lease.partitions.moved",

@@ -219,7 +219,7 @@ class SeveralLeasesTest {
                     assertThat(context)
                             .getFailure()
                             .rootCause()
-                            .hasMessageContaining("'../orders' has no directory")
+                            .hasMessageContaining("'../orders' can't be used as a directory name")
                             .hasMessageContaining("file.path");
                     assertThat(Files.exists(directory.resolve("orders"))).isFalse();
                 });

@@ -129,8 +129,8 @@ final class StreamRunner {
     private void awaitEnd(StreamReading ended) {
         if (!ended.finish()) {
             LOG.warn(
-                    "{}: read() or the call that closes its connection hasn't returned. It can't handle further events,"
-                            + " but still occupies a thread. Pass the socket or the call to closeOnStop",
+                    "{}: read() or the closing of its connection hasn't returned, and still occupies a thread. No more"
+                            + " events are handled on that thread. Register the connection with closeOnStop",
                     description);
         }
     }

@@ -526,7 +526,7 @@ class StreamRunnerTest {
         stream.stop();
 
         assertThat(socketClosed.join()).isTrue();
-        await().until(() -> log.toString().contains("Pass the socket or the call to closeOnStop"));
+        await().until(() -> log.toString().contains("Register the connection with closeOnStop"));
         hang.complete(true);
         assertThat(late.join()).isInstanceOf(CancellationException.class);
         assertThat(state.entries()).isEmpty();

@@ -129,8 +129,7 @@ final class LeasePaths {
                     ? "Set lease.name, and use"
                     : "Set " + ownProperty(property.substring("lease.".length())) + ", or use";
             throw new LeaseConfigurationException(
-                    "The lease '" + name + "' has no directory: its name isn't valid for a subdirectory of " + property
-                            + ".",
+                    "The lease name '" + name + "' can't be used as a directory name below " + property + ".",
                     remedy + " only letters, digits, '.', '_' and '-' in the name.");
         }
         return path.resolve(name + suffix);
