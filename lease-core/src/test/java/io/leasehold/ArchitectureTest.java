@@ -28,6 +28,7 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.internal.Workers;
+import io.leasehold.partition.Partitions;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.LeaderState;
 import io.leasehold.store.ConditionalLeaseStore;
@@ -176,6 +177,25 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .areAssignableTo(LeaderLease.class)
             .because("only the partitions are built on top of whole elections");
+
+    @ArchTest
+    static final ArchRule PARTITIONS_IS_ONLY_A_FRONT = noClasses()
+            .that()
+            .resideInAPackage(INTERNAL)
+            .should()
+            .dependOnClassesThat(equivalentTo(Partitions.class))
+            .because("it delegates to the internals, which can be understood without it");
+
+    @ArchTest
+    static final ArchRule ONLY_THE_EDGE_USES_THE_NESTED_TYPES_OF_PARTITIONS = noClasses()
+            .that()
+            .resideInAPackage(INTERNAL)
+            .and()
+            .haveNameNotMatching(".*\\.(PartitionWiring|ConfiguredMemberStore)")
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(Partitions.class)
+            .because("a file that imports one of them forms a cycle with Partitions, as does every file in between");
 
     @ArchTest
     static final ArchRule THE_INTERNALS_DEPEND_IN_ONE_DIRECTION = layeredArchitecture()

@@ -64,8 +64,4 @@ public final class Partition {
     public String toString() {
         return owned.toString();
     }
-
-    OwnedPartition owned() {
-        return owned;
-    }
 }

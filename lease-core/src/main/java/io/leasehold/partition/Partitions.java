@@ -2,19 +2,9 @@ package io.leasehold.partition;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
-import io.leasehold.internal.RunningCalls;
-import io.leasehold.internal.election.Scheduler;
-import io.leasehold.internal.partition.MemberElections;
-import io.leasehold.internal.partition.Overview;
 import io.leasehold.internal.partition.PartitionWiring;
-import io.leasehold.internal.partition.Poller;
-import io.leasehold.internal.partition.Rebalancer;
-import io.leasehold.internal.partition.member.ConfiguredMemberStore;
-import io.leasehold.internal.partition.member.MemberState;
-import io.leasehold.internal.partition.member.Setup;
 import io.leasehold.internal.partition.work.ForEach;
-import io.leasehold.internal.partition.work.OwnedPartition;
-import io.leasehold.internal.partition.work.Replacements;
+import io.leasehold.internal.partition.work.PartitionRunner.Callbacks;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseConfigurationException;
@@ -24,15 +14,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.helpers.NOPLogger;
 
 /**
  * Spreads work in a number of partitions over all instances. One instance at a time works on each partition, and each instance
@@ -45,8 +31,6 @@ import org.slf4j.helpers.NOPLogger;
 public final class Partitions implements AutoCloseable {
     /** The state of a member lease can hold an assignment for each partition, and is written whole with each transfer. */
     private static final int MOST = 10_000;
-
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     static {
         PartitionWiring.ACCESSOR.register(Partitions.class, partitions -> partitions.wiring);
@@ -106,21 +90,8 @@ public final class Partitions implements AutoCloseable {
             Map<String, List<Integer>> instances,
             @Nullable String failure) {}
 
-    private final LeaseSettings settings;
-    private final int count;
-    private final int weight;
-    private final Function<LeaseSettings, Stores> stores;
-    private final Handler handler;
-    private final ForEach forEach = new ForEach();
-    private volatile Scheduler scheduler = Scheduler.SHARED;
-    private Consumer<LeaderLease> preparation = lease -> {};
-    private Transactions transactions = Transactions.NONE;
-    private boolean logsOwnership = true;
-    private boolean wantsRecords = true;
-    private boolean started;
-    private volatile @Nullable Poller poller;
-    private volatile MemberElections elections = new MemberElections(0);
     private final PartitionWiring wiring;
+    private final ForEach forEach = new ForEach();
 
     /**
      * Creates the partitions. {@link #start()} makes this instance take part.
@@ -136,14 +107,8 @@ public final class Partitions implements AutoCloseable {
             LeaseSettings settings, int count, int weight, Function<LeaseSettings, Stores> stores, Handler handler) {
         requireBetween("partitions", count, MOST);
         requireBetween("weight", weight, 1_000);
-        this.settings = settings;
-        this.count = count;
-        this.weight = weight;
-        this.stores = stores;
-        this.handler = handler;
-        this.wiring = new PartitionWiring(
-                () -> elections.terms(),
-                new RunningCalls(settings.name(), () -> scheduler.clock().nanoTime()));
+        Callbacks callbacks = new Callbacks(Partition::new, each -> handler.begin(each), each -> handler.end(each));
+        this.wiring = new PartitionWiring(settings, count, weight, stores, callbacks);
     }
 
     private static void requireBetween(String setting, int value, int most) {
@@ -161,13 +126,8 @@ public final class Partitions implements AutoCloseable {
      *
      * @param prepare called for each lease before it is started
      */
-    public synchronized void prepareLeases(Consumer<LeaderLease> prepare) {
-        preparation = prepare;
-    }
-
-    /** Replaces the clock and the workers, from the next start on. For tests. */
-    synchronized void runOn(Scheduler own) {
-        scheduler = own;
+    public void prepareLeases(Consumer<LeaderLease> prepare) {
+        wiring.prepareLeases(prepare);
     }
 
     /**
@@ -175,8 +135,8 @@ public final class Partitions implements AutoCloseable {
      *
      * @param known the transactions of the framework that the application uses
      */
-    public synchronized void joinTransactions(Transactions known) {
-        transactions = known;
+    public void joinTransactions(Transactions known) {
+        wiring.joinTransactions(known);
     }
 
     /**
@@ -186,7 +146,7 @@ public final class Partitions implements AutoCloseable {
      * @deprecated This is wiring for the starter's list of instances. Applications don't need it.
      */
     @Deprecated
-    public synchronized void tellOthers(Supplier<String> text) {
+    public void tellOthers(Supplier<String> text) {
         wiring.publishNote(text);
     }
 
@@ -197,7 +157,7 @@ public final class Partitions implements AutoCloseable {
      * @return the text of each instance, by the id that it has in {@link Status#instances()}
      */
     public Map<String, String> notes() {
-        return overview().notes();
+        return wiring.overview().notes();
     }
 
     /**
@@ -207,7 +167,7 @@ public final class Partitions implements AutoCloseable {
      * @deprecated This is wiring for the starter. Set {@code lease.spread} instead.
      */
     @Deprecated
-    public synchronized void useAsHint() {
+    public void useAsHint() {
         wiring.useAsHint();
     }
 
@@ -216,8 +176,8 @@ public final class Partitions implements AutoCloseable {
      * its own once all instances support that, and older releases can't work on the partitions any more. Has no effect after
      * that switch.
      */
-    public synchronized void postponeRecords() {
-        wantsRecords = false;
+    public void postponeRecords() {
+        wiring.postponeRecords();
     }
 
     /**
@@ -227,7 +187,7 @@ public final class Partitions implements AutoCloseable {
      * @param time from 1 ms to 365 days; by default one minute
      * @throws LeaseConfigurationException if the time is out of that range
      */
-    public synchronized void reportStuckAfter(Duration time) {
+    public void reportStuckAfter(Duration time) {
         wiring.calls().setLimit(time);
     }
 
@@ -237,13 +197,13 @@ public final class Partitions implements AutoCloseable {
      * @deprecated Set the level of this class's logger to WARN.
      */
     @Deprecated
-    public synchronized void logWarningsOnly() {
-        logsOwnership = false;
+    public void logWarningsOnly() {
+        wiring.logWarningsOnly();
     }
 
     /** {@return the name from the settings} */
     public String name() {
-        return settings.name();
+        return wiring.name();
     }
 
     /**
@@ -253,58 +213,12 @@ public final class Partitions implements AutoCloseable {
      * @throws LeaseStoreException if the listing fails, or one of the leases can't be used
      */
     public void check() throws LeaseStoreException {
-        try (ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {})) {
-            store.check();
-        }
+        wiring.check();
     }
 
     /** Joins the other instances, and returns at once. Does nothing if already started. Allowed again after a close. */
-    public synchronized void start() {
-        if (started) {
-            return;
-        }
-        elections = new MemberElections(unverifiedRenews());
-        Transactions known = transactions;
-        Consumer<LeaderLease> defaults = lease -> {
-            lease.joinTransactions(known);
-            lease.logWarningsOnly();
-        };
-        ConfiguredMemberStore store = new ConfiguredMemberStore(
-                settings, stores, defaults.andThen(preparation).andThen(elections::add));
-        Supplier<String> note = wiring.note();
-        Logger log = logsOwnership && !wiring.isHint() ? LOG : NOPLogger.NOP_LOGGER;
-        // The random suffix is as long as that of a holder id.
-        String id = settings.holderPrefix() + UUID.randomUUID().toString().substring(23);
-        Poller next = new Poller(
-                this::setup,
-                setup -> new Rebalancer(
-                        setup, () -> new MemberState.Member(id, weight, note.get()), store, Partition::new),
-                store::close,
-                log);
-        Poller before = poller;
-        if (before != null) {
-            next.rebalancer().continueFrom(before.rebalancer());
-        }
-        poller = next;
-        log.info("{}: {} shares {} partitions with the other instances", settings.name(), id, count);
-        next.start();
-        started = true;
-    }
-
-    private Setup setup(Runnable requestPoll) {
-        return new Setup(
-                settings.name(),
-                count,
-                wiring.isHint(),
-                wantsRecords,
-                settings.renewInterval().toNanos(),
-                settings.ttl().toNanos(),
-                wiring.calls(),
-                handler,
-                transactions,
-                scheduler.workers(),
-                scheduler.clock()::nanoTime,
-                requestPoll);
+    public void start() {
+        wiring.start();
     }
 
     /**
@@ -313,8 +227,7 @@ public final class Partitions implements AutoCloseable {
      * @return a snapshot, in the order of their numbers
      */
     public List<Partition> held() {
-        Poller now = poller;
-        return now == null ? List.of() : now.rebalancer().held();
+        return wiring.held();
     }
 
     /**
@@ -326,7 +239,7 @@ public final class Partitions implements AutoCloseable {
      * @param action the action; it is skipped for a partition whose work has to stop
      */
     public void forEach(Consumer<Partition> action) {
-        forEach.run(owned(), action);
+        forEach.run(wiring.workedOn(), action);
     }
 
     /**
@@ -343,11 +256,7 @@ public final class Partitions implements AutoCloseable {
      *     that partition
      */
     public void forEach(Executor executor, Consumer<Partition> action) {
-        forEach.submit(owned(), executor, action);
-    }
-
-    private List<OwnedPartition> owned() {
-        return held().stream().map(Partition::owned).toList();
+        forEach.submit(wiring.workedOn(), executor, action);
     }
 
     /**
@@ -356,25 +265,7 @@ public final class Partitions implements AutoCloseable {
      * @return a snapshot
      */
     public Status status() {
-        Poller now = poller;
-        Overview seen = overview();
-        String failure = now == null ? null : now.failure();
-        int held = held().size();
-        // After a failure, others may have taken over what this instance had.
-        int share = failure == null ? seen.share() : held;
-        return new Status(
-                count,
-                held,
-                share,
-                seen.free(),
-                now == null ? 0 : now.rebalancer().moved(),
-                seen.instances(),
-                failure);
-    }
-
-    private Overview overview() {
-        Poller now = poller;
-        return now == null ? Overview.beforeFirstPoll(count) : now.rebalancer().overview();
+        return wiring.status();
     }
 
     /**
@@ -384,8 +275,7 @@ public final class Partitions implements AutoCloseable {
      * @return a snapshot, in the order of the partitions' numbers
      */
     public List<PartitionProblem> problems() {
-        Poller now = poller;
-        return now == null ? List.of() : now.rebalancer().problems();
+        return wiring.problems();
     }
 
     /**
@@ -395,7 +285,7 @@ public final class Partitions implements AutoCloseable {
      * @return the cause and the remedy; empty if there is no such partition
      */
     public Optional<String> stateFailure() {
-        return Optional.ofNullable(overview().stateFailure());
+        return Optional.ofNullable(wiring.overview().stateFailure());
     }
 
     /**
@@ -408,7 +298,7 @@ public final class Partitions implements AutoCloseable {
      * @throws io.leasehold.state.StateStoreException if the checkpoints can't be read, or are lost
      */
     public Map<String, String> checkpoints(int partition) {
-        return rebalancerFor(partition).checkpoints(partition);
+        return wiring.rebalancerFor(partition).checkpoints(partition);
     }
 
     /**
@@ -425,20 +315,7 @@ public final class Partitions implements AutoCloseable {
      * @throws io.leasehold.state.StateStoreException if the write has failed; its outcome is unknown
      */
     public void replaceCheckpoints(int partition, Map<String, String> entries) {
-        Replacements replacements = rebalancerFor(partition).replacements();
-        replacements.await(partition, replacements.submit(partition, entries));
-    }
-
-    private synchronized Rebalancer rebalancerFor(int partition) {
-        if (partition < 0 || partition >= count) {
-            throw new IllegalArgumentException(settings.name() + " has no partition " + partition
-                    + ". Choose a number from 0 to " + (count - 1) + ".");
-        }
-        Poller now = poller;
-        if (!started || now == null) {
-            throw new IllegalStateException("The partitions of " + settings.name() + " aren't started");
-        }
-        return now.rebalancer();
+        wiring.rebalancerFor(partition).replacements().replace(partition, entries);
     }
 
     /**
@@ -447,7 +324,7 @@ public final class Partitions implements AutoCloseable {
      * @return the sum of {@link io.leasehold.LeaseStatus#unverifiedRenews()} over the member leases
      */
     public long unverifiedRenews() {
-        return elections.unverifiedRenews();
+        return wiring.unverifiedRenews();
     }
 
     /**
@@ -456,7 +333,7 @@ public final class Partitions implements AutoCloseable {
      * @return the highest {@link io.leasehold.LeaseStatus#unverifiedStreak()} of the member leases
      */
     public long unverifiedStreak() {
-        return elections.unverifiedStreak();
+        return wiring.unverifiedStreak();
     }
 
     /**
@@ -465,13 +342,6 @@ public final class Partitions implements AutoCloseable {
      */
     @Override
     public void close() {
-        Poller now;
-        synchronized (this) {
-            now = started ? poller : null;
-            started = false;
-        }
-        if (now != null) {
-            now.close();
-        }
+        wiring.close();
     }
 }

@@ -34,7 +34,7 @@ final class PartitionProgressMutants {
                 changed(
                         "A_VACANT_LEASE_IS_AWAITED_FOR_EVER",
                         "member/MemberLeases.java",
-                        "unused -> nowNs) < setup.intervalNs()",
+                        "unused -> nowNs) < context.intervalNs()",
                         "unused -> nowNs) >= 0"),
                 changed(
                         "OLD_ASSIGNMENTS_STAY_IN_MEMORY",
@@ -64,7 +64,7 @@ final class PartitionProgressMutants {
                 changed(
                         "A_TRANSFER_IS_NOT_ANNOUNCED",
                         "plan/TransferPlanner.java",
-                        "announced.contains(receiver) && nowNs - sinceNs >= setup.pollNs() &&",
+                        "announced.contains(receiver) && nowNs - sinceNs >= context.pollNs() &&",
                         ""),
                 changed(
                         "ALL_TRANSFERS_STOP_AT_ONCE",
@@ -80,7 +80,7 @@ final class PartitionProgressMutants {
                 changed(
                         "THE_RECEIVER_IS_AWAITED_FOR_EVER",
                         "plan/TransferPlanner.java",
-                        "setup.nowNs() - lastStopNs >= setup.pollNs()",
+                        "context.nowNs() - lastStopNs >= context.pollNs()",
                         "false"),
                 changed(
                         "RECORDS_ARE_NOT_AWAITED",

@@ -70,8 +70,8 @@ final class PartitionSafetyMutants {
                 changed(
                         "A_PARTITION_MOVES_THAT_CAN_COMMIT",
                         "work/PartitionRunner.java",
-                        "partition.seal(); partition.advance(Stage.ENDING, Stage.STOPPED); setup",
-                        "partition.advance(Stage.ENDING, Stage.STOPPED); setup"),
+                        "partition.seal(); partition.advance(Stage.ENDING, Stage.STOPPED); context",
+                        "partition.advance(Stage.ENDING, Stage.STOPPED); context"),
                 changed(
                         "A_STOPPED_PARTITION_IS_FORGOTTEN_BEFORE_ITS_TRANSFER",
                         "work/PartitionRunner.java",
@@ -172,7 +172,7 @@ final class PartitionSafetyMutants {
                 changed(
                         "A_LOST_ASSIGNMENT_IS_NOT_WAITED_OUT",
                         "work/LostAssignments.java",
-                        "setup.nowNs() - loss.sinceNs < setup.ttlNs()",
+                        "context.nowNs() - loss.sinceNs < context.ttlNs()",
                         "false"),
                 changed(
                         "A_LOST_ASSIGNMENT_IS_NOT_REMEMBERED",
@@ -235,13 +235,13 @@ final class PartitionSafetyMutants {
                 changed(
                         "THE_SWITCH_CANNOT_BE_POSTPONED",
                         "Rebalancer.java",
-                        "setup.wantsRecords() || view.usesRecords()",
+                        "context.wantsRecords() || view.usesRecords()",
                         "true"),
                 changed(
                         "POSTPONING_COUNTS_AFTER_THE_SWITCH",
                         "Rebalancer.java",
-                        "setup.wantsRecords() || view.usesRecords()",
-                        "setup.wantsRecords()"),
+                        "context.wantsRecords() || view.usesRecords()",
+                        "context.wantsRecords()"),
                 changed("RUNNING_WORK_NEVER_SWITCHES", "plan/TransferPlanner.java", "runs && movesToRecords", "false"),
                 changed(
                         "CHECKPOINTS_ARE_NOT_COPIED",

@@ -10,6 +10,7 @@ import io.leasehold.file.LogCapture;
 import io.leasehold.internal.Workers;
 import io.leasehold.internal.election.HangDetector;
 import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.memory.MemoryStores;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +38,7 @@ class BlockedPollTest {
     void aPollThatIsBlockedForATtlIsAFailure() {
         try (LogCapture log = new LogCapture(HangDetector.class);
                 Partitions partitions = new Partitions(SETTINGS, 2, 1, this::blocking, new Partitions.Handler() {})) {
-            partitions.runOn(new Scheduler(clock, Workers.daemons("manual-timer"), Workers.SHARED));
+            PartitionWiring.of(partitions).runOn(new Scheduler(clock, Workers.daemons("manual-timer"), Workers.SHARED));
             partitions.start();
             try {
                 await().untilTrue(blocked);

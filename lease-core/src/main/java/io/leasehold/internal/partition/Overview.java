@@ -3,7 +3,6 @@ package io.leasehold.internal.partition;
 import io.leasehold.internal.partition.member.View;
 import io.leasehold.internal.partition.plan.Instances;
 import io.leasehold.internal.partition.plan.Instances.Instance;
-import io.leasehold.partition.Partitions;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param view null before the first poll
  * @param unsupported see {@link Instances#unsupported()}
- * @param stateFailure see {@link Partitions#stateFailure()}
+ * @param stateFailure see {@code Partitions.stateFailure()}
  */
 public record Overview(
         @Nullable View view,

@@ -1,26 +1,25 @@
 package io.leasehold.internal.partition;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.internal.FailureLogThrottle;
-import io.leasehold.internal.partition.member.Setup;
-import io.leasehold.partition.Partition;
+import io.leasehold.internal.partition.member.PartitionContext;
+import io.leasehold.internal.partition.work.OwnedPartition;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
-import io.leasehold.partition.Partitions;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Logs each change between two polls once, with one line for all partitions that it affects. Used by one thread. */
 final class PartitionLog {
     private static final int MOST_NAMED = 100;
     private static final Set<Kind> HANGS = Set.of(Kind.BEGIN_HANGS, Kind.ACTION_HANGS, Kind.END_HANGS);
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final Logger ownership;
     private final Map<Kind, Set<Integer>> problems = new EnumMap<>(Kind.class);
     private final FailureLogThrottle stateFailures = new FailureLogThrottle();
@@ -30,16 +29,16 @@ final class PartitionLog {
     private long seenSinceNs;
 
     /** @param ownership receives the lines about which partitions this instance has */
-    PartitionLog(Setup setup, Logger ownership) {
-        this.setup = setup;
+    PartitionLog(PartitionContext context, Logger ownership) {
+        this.context = context;
         this.ownership = ownership;
-        this.overview = Overview.beforeFirstPoll(setup.count());
+        this.overview = Overview.beforeFirstPoll(context.count());
     }
 
     void update(Rebalancer rebalancer) {
-        logHeld(rebalancer.held().stream().map(Partition::number).toList());
+        logHeld(rebalancer.workedOn().stream().map(OwnedPartition::number).toList());
         logProblems(rebalancer.problems());
-        setup.calls().warnOfHanging();
+        context.calls().warnOfHanging();
         logOverview(rebalancer.overview());
     }
 
@@ -47,15 +46,15 @@ final class PartitionLog {
     private void logHeld(List<Integer> held) {
         if (!held.equals(seen)) {
             seen = held;
-            seenSinceNs = setup.nowNs();
-        } else if (!held.equals(logged) && setup.nowNs() - seenSinceNs >= setup.pollNs()) {
+            seenSinceNs = context.nowNs();
+        } else if (!held.equals(logged) && context.nowNs() - seenSinceNs >= context.pollNs()) {
             logged = held;
             String numbers = held.isEmpty() || held.size() > MOST_NAMED ? "" : ": " + held;
             ownership.info(
                     "{}: this instance works on {} of {} partitions{}",
-                    setup.name(),
+                    context.name(),
                     held.size(),
-                    setup.count(),
+                    context.count(),
                     numbers);
         }
     }
@@ -70,13 +69,13 @@ final class PartitionLog {
                     .filter(problem -> !known.contains(problem.partition()))
                     .toList();
             if (!added.isEmpty()) {
-                Throwable stack = HANGS.contains(kind) ? setup.calls().takeStack() : null;
-                LOG.warn("{}, {}: {}", setup.name(), name(added), added.get(0).description(), stack);
+                Throwable stack = HANGS.contains(kind) ? context.calls().takeStack() : null;
+                LOG.warn("{}, {}: {}", context.name(), name(added), added.get(0).description(), stack);
             }
             problems.put(kind, ofKind.stream().map(PartitionProblem::partition).collect(Collectors.toSet()));
         }
         if (hadProblems && now.isEmpty()) {
-            LOG.info("{}: no partition has a problem here any more", setup.name());
+            LOG.info("{}: no partition has a problem here any more", context.name());
         }
     }
 
@@ -93,15 +92,15 @@ final class PartitionLog {
 
     private void logOverview(Overview now) {
         if (now.usesRecords() && overview.view() != null && !overview.usesRecords()) {
-            ownership.info("{}: each partition keeps its checkpoints in a record of its own", setup.name());
+            ownership.info("{}: each partition keeps its checkpoints in a record of its own", context.name());
         }
         for (int member : now.unsupported()) {
             if (!overview.unsupported().contains(member)) {
                 LOG.warn(
                         "{}: the holder of the lease {}-{} doesn't work on its partitions. If it is of a release without"
                                 + " partition records, stop it or upgrade it",
-                        setup.name(),
-                        setup.name(),
+                        context.name(),
+                        context.name(),
                         member);
             }
         }
@@ -109,7 +108,7 @@ final class PartitionLog {
         if (stateFailure == null) {
             stateFailures.end();
         } else if (stateFailures.shouldLog(stateFailure)) {
-            LOG.error("{}: some partitions can't be taken over. {}", setup.name(), stateFailure);
+            LOG.error("{}: some partitions can't be taken over. {}", context.name(), stateFailure);
         }
         overview = now;
     }

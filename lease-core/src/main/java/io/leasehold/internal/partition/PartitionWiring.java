@@ -1,54 +1,245 @@
 package io.leasehold.internal.partition;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseSettings;
+import io.leasehold.LeaseStatus;
 import io.leasehold.internal.Accessor;
 import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.partition.member.ConfiguredMemberStore;
+import io.leasehold.internal.partition.member.MemberState.Member;
+import io.leasehold.internal.partition.member.PartitionContext;
+import io.leasehold.internal.partition.work.OwnedPartition;
+import io.leasehold.internal.partition.work.PartitionRunner.Callbacks;
 import io.leasehold.internal.term.Term;
-import io.leasehold.partition.Partitions;
+import io.leasehold.internal.term.Terms;
+import io.leasehold.partition.Partition;
+import io.leasehold.partition.PartitionProblem;
+import io.leasehold.partition.Partitions.Status;
+import io.leasehold.partition.Partitions.Stores;
+import io.leasehold.state.Transactions;
+import io.leasehold.store.LeaseStoreException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.helpers.NOPLogger;
 
-/** The part of a {@link Partitions} that only the starter uses. A change applies from the next start on. Thread-safe. */
+/**
+ * The object behind a {@code Partitions}, which documents most of these methods. It holds the configuration, and builds
+ * a new {@link Poller} and {@link Rebalancer} from it at each start. The starter reaches it with {@link #of}.
+ * Thread-safe.
+ */
 public final class PartitionWiring {
     public static final Accessor<PartitionWiring> ACCESSOR = new Accessor<>();
 
-    private final Supplier<Stream<Term>> terms;
+    private final LeaseSettings settings;
+    private final int count;
+    private final int weight;
+    private final Function<LeaseSettings, Stores> stores;
+    private final Callbacks callbacks;
     private final RunningCalls calls;
-    private volatile Supplier<String> note = () -> "";
-    private volatile boolean isHint;
+    private volatile Scheduler scheduler = Scheduler.SHARED;
+    private Supplier<String> note = () -> "";
+    private boolean isHint;
+    private Consumer<LeaderLease> preparation = lease -> {};
+    private Transactions transactions = Transactions.NONE;
+    private boolean logsOwnership = true;
+    private boolean wantsRecords = true;
+    private boolean started;
+    private volatile @Nullable Poller poller;
 
-    public PartitionWiring(Supplier<Stream<Term>> terms, RunningCalls calls) {
-        this.terms = terms;
-        this.calls = calls;
+    /** This instance's elections for member leases since the last start. */
+    private volatile List<LeaderLease> elections = List.of();
+
+    private long unverifiedBeforeStart;
+
+    public PartitionWiring(
+            LeaseSettings settings,
+            int count,
+            int weight,
+            Function<LeaseSettings, Stores> stores,
+            Callbacks callbacks) {
+        this.settings = settings;
+        this.count = count;
+        this.weight = weight;
+        this.stores = stores;
+        this.callbacks = callbacks;
+        this.calls = new RunningCalls(settings.name(), () -> scheduler.clock().nanoTime());
     }
 
-    public static PartitionWiring of(Partitions partitions) {
+    /** @param partitions a {@code Partitions} */
+    public static PartitionWiring of(Object partitions) {
         return ACCESSOR.get(partitions);
     }
 
-    /** The current terms of this instance's member leases. */
-    public Stream<Term> terms() {
-        return terms.get();
+    public synchronized void prepareLeases(Consumer<LeaderLease> prepare) {
+        preparation = prepare;
+    }
+
+    /** Replaces the clock and the workers, from the next start on. For tests. */
+    public synchronized void runOn(Scheduler own) {
+        scheduler = own;
+    }
+
+    public synchronized void joinTransactions(Transactions known) {
+        transactions = known;
+    }
+
+    public synchronized void postponeRecords() {
+        wantsRecords = false;
+    }
+
+    public synchronized void logWarningsOnly() {
+        logsOwnership = false;
+    }
+
+    /** Sets this instance's entry in {@code Partitions.notes()}. Each poll calls the supplier, and stores a changed text. */
+    public synchronized void publishNote(Supplier<String> text) {
+        note = text;
+    }
+
+    /** Makes the partitions a hint for spreading leases. Ownership isn't logged, and other instances may have another count. */
+    public synchronized void useAsHint() {
+        isHint = true;
+    }
+
+    public void check() throws LeaseStoreException {
+        try (ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {})) {
+            store.check();
+        }
+    }
+
+    public synchronized void start() {
+        if (started) {
+            return;
+        }
+        unverifiedBeforeStart = unverifiedRenews();
+        elections = new CopyOnWriteArrayList<>();
+        Transactions known = transactions;
+        Consumer<LeaderLease> defaults = lease -> {
+            lease.joinTransactions(known);
+            lease.logWarningsOnly();
+        };
+        ConfiguredMemberStore store = new ConfiguredMemberStore(
+                settings, stores, defaults.andThen(preparation).andThen(elections::add));
+        Supplier<String> text = note;
+        Logger log = logsOwnership && !isHint ? LOG : NOPLogger.NOP_LOGGER;
+        // The random suffix is as long as that of a holder id.
+        String id = settings.holderPrefix() + UUID.randomUUID().toString().substring(23);
+        Poller next = new Poller(
+                this::context,
+                context -> new Rebalancer(context, () -> new Member(id, weight, text.get()), store, callbacks),
+                store::close,
+                log);
+        latest().ifPresent(next.rebalancer()::continueFrom);
+        poller = next;
+        log.info("{}: {} shares {} partitions with the other instances", name(), id, count);
+        next.start();
+        started = true;
+    }
+
+    private PartitionContext context(Runnable requestPoll) {
+        return new PartitionContext(
+                name(),
+                count,
+                isHint,
+                wantsRecords,
+                settings.renewInterval().toNanos(),
+                settings.ttl().toNanos(),
+                calls,
+                transactions,
+                scheduler.workers(),
+                scheduler.clock()::nanoTime,
+                requestPoll);
+    }
+
+    public void close() {
+        Poller now;
+        synchronized (this) {
+            now = started ? poller : null;
+            started = false;
+        }
+        if (now != null) {
+            now.close();
+        }
+    }
+
+    /** The rebalancer of the last start, also after the close; empty before the first start. */
+    private Optional<Rebalancer> latest() {
+        return Optional.ofNullable(poller).map(Poller::rebalancer);
+    }
+
+    public String name() {
+        return settings.name();
     }
 
     public RunningCalls calls() {
         return calls;
     }
 
-    /** Sets this instance's entry in {@link Partitions#notes()}. Each poll calls the supplier, and stores a changed text. */
-    public void publishNote(Supplier<String> text) {
-        note = text;
+    public List<OwnedPartition> workedOn() {
+        return latest().map(Rebalancer::workedOn).orElse(List.of());
     }
 
-    public Supplier<String> note() {
-        return note;
+    public List<Partition> held() {
+        return workedOn().stream().map(OwnedPartition::partition).toList();
     }
 
-    /** Makes the partitions a hint for spreading leases. Ownership isn't logged, and other instances may have another count. */
-    public void useAsHint() {
-        isHint = true;
+    public Overview overview() {
+        return latest().map(Rebalancer::overview).orElseGet(() -> Overview.beforeFirstPoll(count));
     }
 
-    public boolean isHint() {
-        return isHint;
+    public Status status() {
+        Poller now = poller;
+        Overview seen = overview();
+        String failure = now == null ? null : now.failure();
+        int held = workedOn().size();
+        // After a failure, others may have taken over what this instance had.
+        int share = failure == null ? seen.share() : held;
+        long moved = now == null ? 0 : now.rebalancer().moved();
+        return new Status(count, held, share, seen.free(), moved, seen.instances(), failure);
+    }
+
+    public List<PartitionProblem> problems() {
+        return latest().map(Rebalancer::problems).orElse(List.of());
+    }
+
+    public synchronized Rebalancer rebalancerFor(int partition) {
+        if (partition < 0 || partition >= count) {
+            throw new IllegalArgumentException(
+                    name() + " has no partition " + partition + ". Choose a number from 0 to " + (count - 1) + ".");
+        }
+        if (!started) {
+            throw new IllegalStateException("The partitions of " + name() + " aren't started");
+        }
+        return latest().orElseThrow();
+    }
+
+    /** The current terms of this instance's member leases. */
+    public Stream<Term> terms() {
+        return elections.stream().flatMap(lease -> lease.current().stream()).map(Terms::of);
+    }
+
+    public synchronized long unverifiedRenews() {
+        return unverifiedBeforeStart + each(LeaseStatus::unverifiedRenews).sum();
+    }
+
+    public long unverifiedStreak() {
+        return each(LeaseStatus::unverifiedStreak).max().orElse(0);
+    }
+
+    private LongStream each(ToLongFunction<LeaseStatus> figure) {
+        return elections.stream().map(LeaderLease::status).mapToLong(figure);
     }
 }

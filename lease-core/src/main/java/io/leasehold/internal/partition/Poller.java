@@ -1,12 +1,13 @@
 package io.leasehold.internal.partition;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.Workers;
 import io.leasehold.internal.election.HangDetector;
 import io.leasehold.internal.partition.member.MemberLeases;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.work.Replacements;
-import io.leasehold.partition.Partitions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -14,21 +15,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The thread that polls for one {@link Rebalancer}, from a start to the close. */
 public final class Poller {
     /** A poll may fail while another instance begins a term. */
     private static final int POLLS_BEFORE_WARNING = 3;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-
     private final Thread thread = Workers.daemons("lease-partitions").newThread(() -> Workers.repeat(this::round));
 
     /** The permit of the thread isn't enough, because any wait within a poll can use it up. */
     private final AtomicBoolean requested = new AtomicBoolean();
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final Rebalancer rebalancer;
     private final Runnable closeStores;
     private final PartitionLog log;
@@ -39,18 +37,18 @@ public final class Poller {
     private int failures;
     private long failingSinceNs;
 
-    /** @param setups is given the callback that requests a poll */
+    /** @param contexts is given the callback that requests a poll */
     public Poller(
-            Function<Runnable, Setup> setups,
-            Function<Setup, Rebalancer> rebalancers,
+            Function<Runnable, PartitionContext> contexts,
+            Function<PartitionContext, Rebalancer> rebalancers,
             Runnable closeStores,
             Logger ownership) {
-        this.setup = setups.apply(this::requestPoll);
-        this.rebalancer = rebalancers.apply(setup);
+        this.context = contexts.apply(this::requestPoll);
+        this.rebalancer = rebalancers.apply(context);
         this.closeStores = closeStores;
-        this.log = new PartitionLog(setup, ownership);
+        this.log = new PartitionLog(context, ownership);
         this.hangs = new HangDetector(
-                setup.name(), "The store of the member leases", setup.ttlNs(), setup.clock(), setup.workers());
+                context.name(), "The store of the member leases", context.ttlNs(), context.clock(), context.workers());
     }
 
     public Rebalancer rebalancer() {
@@ -89,37 +87,37 @@ public final class Poller {
             hangs.end();
         }
         log.update(rebalancer);
-        awaitPoll(setup.nowNs() + rebalancer.delayNs());
+        awaitPoll(context.nowNs() + rebalancer.delayNs());
         return true;
     }
 
     private void awaitPoll(long dueNs) {
-        while (!stopped && !requested.get() && dueNs - setup.nowNs() > 0 && !Thread.interrupted()) {
-            LockSupport.parkNanos(this, dueNs - setup.nowNs());
+        while (!stopped && !requested.get() && dueNs - context.nowNs() > 0 && !Thread.interrupted()) {
+            LockSupport.parkNanos(this, dueNs - context.nowNs());
         }
     }
 
     private void succeeded() {
         if (causes.end()) {
-            LOG.info("{}: the partitions are shared with the other instances again", setup.name());
+            LOG.info("{}: the partitions are shared with the other instances again", context.name());
         }
         failures = 0;
         failure = null;
     }
 
     private void failed(Throwable cause) {
-        LOG.debug("{}: the partitions could not be shared", setup.name(), cause);
+        LOG.debug("{}: the partitions could not be shared", context.name(), cause);
         if (failures++ == 0) {
-            failingSinceNs = setup.nowNs();
+            failingSinceNs = context.nowNs();
         }
-        if (failures < POLLS_BEFORE_WARNING || setup.nowNs() - failingSinceNs < setup.pollNs()) {
+        if (failures < POLLS_BEFORE_WARNING || context.nowNs() - failingSinceNs < context.pollNs()) {
             return;
         }
         String description = cause instanceof RuntimeException ? String.valueOf(cause.getMessage()) : cause.toString();
         if (causes.shouldLog(description)) {
             LOG.warn(
                     "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
-                    setup.name(),
+                    context.name(),
                     description);
         }
         failure = description;
@@ -144,7 +142,7 @@ public final class Poller {
                 .join();
         try {
             // A poll may hang in a store.
-            TimeUnit.NANOSECONDS.timedJoin(thread, setup.intervalNs());
+            TimeUnit.NANOSECONDS.timedJoin(thread, context.intervalNs());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -1,5 +1,7 @@
 package io.leasehold.internal.partition;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.internal.partition.member.Assignment;
 import io.leasehold.internal.partition.member.Assignment.Layout;
 import io.leasehold.internal.partition.member.Heartbeats;
@@ -12,7 +14,7 @@ import io.leasehold.internal.partition.member.MemberState.Member;
 import io.leasehold.internal.partition.member.MemberState.Offer;
 import io.leasehold.internal.partition.member.MemberStore;
 import io.leasehold.internal.partition.member.MemberTerm;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.member.View;
 import io.leasehold.internal.partition.plan.AssignmentWriter;
 import io.leasehold.internal.partition.plan.Instances;
@@ -22,16 +24,14 @@ import io.leasehold.internal.partition.plan.TransferPlanner;
 import io.leasehold.internal.partition.work.LostAssignments;
 import io.leasehold.internal.partition.work.OwnedPartition;
 import io.leasehold.internal.partition.work.OwnedPartition.Stage;
-import io.leasehold.internal.partition.work.PartitionFactory;
 import io.leasehold.internal.partition.work.PartitionRecord;
 import io.leasehold.internal.partition.work.PartitionRunner;
+import io.leasehold.internal.partition.work.PartitionRunner.Callbacks;
 import io.leasehold.internal.partition.work.PartitionState;
 import io.leasehold.internal.partition.work.RecordVerifier;
 import io.leasehold.internal.partition.work.Replacements;
 import io.leasehold.internal.partition.work.StartFailures;
-import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
-import io.leasehold.partition.Partitions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -46,8 +46,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Decides what one instance does with the partitions. The numbered comments in {@link #poll()} show the algorithm. Each poll
@@ -60,9 +58,7 @@ public final class Rebalancer implements MemberLease.Listener {
     /** After this time without a new assignment, the receivers have stored their checkpoints, and the sender deletes its copies. */
     private static final int INTERVALS_BEFORE_CLEAN_UP = 60;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-
-    private final Setup setup;
+    private final PartitionContext context;
     private final Supplier<Member> newestSelf;
     private final MemberStore store;
     private final MemberLeases leases;
@@ -100,20 +96,20 @@ public final class Rebalancer implements MemberLease.Listener {
         }
     }
 
-    public Rebalancer(Setup setup, Supplier<Member> self, MemberStore store, PartitionFactory factory) {
-        this.setup = setup;
+    public Rebalancer(PartitionContext context, Supplier<Member> self, MemberStore store, Callbacks callbacks) {
+        this.context = context;
         this.newestSelf = self;
         this.store = store;
-        this.leases = new MemberLeases(setup, store, this);
-        this.heartbeats = new Heartbeats(setup);
-        this.reader = new MemberReader(setup, leases, heartbeats);
-        this.failures = new StartFailures(setup);
-        this.lostAssignments = new LostAssignments(setup);
-        this.replacements = new Replacements(setup);
-        this.runner = new PartitionRunner(setup, store, failures, lostAssignments, replacements, factory);
-        this.planner = new TransferPlanner(setup, runner);
-        this.verifier = new RecordVerifier(setup);
-        this.overview = Overview.beforeFirstPoll(setup.count());
+        this.leases = new MemberLeases(context, store, this);
+        this.heartbeats = new Heartbeats(context);
+        this.reader = new MemberReader(context, leases, heartbeats);
+        this.failures = new StartFailures(context);
+        this.lostAssignments = new LostAssignments(context);
+        this.replacements = new Replacements(context);
+        this.runner = new PartitionRunner(context, store, failures, lostAssignments, replacements, callbacks);
+        this.planner = new TransferPlanner(context, runner);
+        this.verifier = new RecordVerifier(context);
+        this.overview = Overview.beforeFirstPoll(context.count());
     }
 
     /** Runs all steps, and then throws the first failure. */
@@ -133,14 +129,15 @@ public final class Rebalancer implements MemberLease.Listener {
         boolean countsAgree = checkCount(poll);
         boolean seesAll = poll.errors.isEmpty();
         failures.update(ownedHere(poll));
-        Instance self = poll.main == null ? null : self(poll, poll.main);
+        Instance self =
+                poll.main == null ? null : new Instance(poll.member, poll.main.member(), offer(poll, poll.main), true);
         Instances instances = new Instances(poll.view(), heartbeats, poll.own(), self);
         boolean usesRecords = supportsRecords(poll.view())
                 && (poll.view().usesRecords() || (seesAll && instances.allSupportRecords()));
         // 3. Take the partitions that are assigned to this instance, by writing their next assignments.
         boolean cleansUp = seesAll && isCleanUpDue(poll.view());
         for (MemberTerm term : reading.terms().values()) {
-            AssignmentWriter writer = new AssignmentWriter(setup, poll.view(), term);
+            AssignmentWriter writer = new AssignmentWriter(context, poll.view(), term);
             if (countsAgree) {
                 take(poll, term, writer, usesRecords);
             }
@@ -149,7 +146,7 @@ public final class Rebalancer implements MemberLease.Listener {
         }
         // 4. Choose the partitions that leave, before their work begins here.
         if (poll.errors.isEmpty() && poll.main != null && self != null) {
-            AssignmentWriter writer = new AssignmentWriter(setup, poll.view(), poll.main);
+            AssignmentWriter writer = new AssignmentWriter(context, poll.view(), poll.main);
             writer.announce(planner.plan(poll.view(), instances, self, usesRecords));
             poll.attempt(writer::commit);
         }
@@ -185,28 +182,24 @@ public final class Rebalancer implements MemberLease.Listener {
     /** The partitions that are assigned to this instance, and aren't leaving. */
     private Set<Integer> ownedHere(Poll poll) {
         IntUnaryOperator owners = planner.owners(poll.view());
-        return IntStream.range(0, setup.count())
+        return IntStream.range(0, context.count())
                 .filter(partition -> poll.own().contains(owners.applyAsInt(partition)))
                 .boxed()
                 .collect(Collectors.toSet());
     }
 
     private boolean checkCount(Poll poll) {
-        int other = setup.isHint() ? 0 : poll.view().otherCount(poll.own());
+        int other = context.isHint() ? 0 : poll.view().otherCount(poll.own());
         if (other != 0) {
             poll.errors.add(new IllegalStateException("Another instance is configured with " + other
-                    + " partitions, and this one with " + setup.count() + ". This instance begins no more partitions"
+                    + " partitions, and this one with " + context.count() + ". This instance begins no more partitions"
                     + " until it has taken over from the other one."));
         }
         return other == 0;
     }
 
     private boolean supportsRecords(View view) {
-        return !setup.isHint() && (setup.wantsRecords() || view.usesRecords()) && store.offersRecords();
-    }
-
-    private Instance self(Poll poll, MemberTerm main) {
-        return new Instance(poll.member, main.member(), offer(poll, main), true);
+        return !context.isHint() && (context.wantsRecords() || view.usesRecords()) && store.offersRecords();
     }
 
     private Offer offer(Poll poll, MemberTerm term) {
@@ -221,7 +214,7 @@ public final class Rebalancer implements MemberLease.Listener {
 
     private void take(Poll poll, MemberTerm term, AssignmentWriter writer, boolean usesRecords) {
         View view = poll.view();
-        for (int partition = 0; partition < setup.count(); partition++) {
+        for (int partition = 0; partition < context.count(); partition++) {
             Assignment visible = view.assignment(partition);
             if (visible.member() != term.member() || runner.get(partition) != null) {
                 continue;
@@ -255,12 +248,12 @@ public final class Rebalancer implements MemberLease.Listener {
     }
 
     private boolean isCleanUpDue(View view) {
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         View before = overview.view();
         if (before == null || !view.hasSameAssignments(before)) {
             unchangedSinceNs = nowNs;
         }
-        return nowNs - unchangedSinceNs >= INTERVALS_BEFORE_CLEAN_UP * setup.intervalNs();
+        return nowNs - unchangedSinceNs >= INTERVALS_BEFORE_CLEAN_UP * context.intervalNs();
     }
 
     private void restartForReplacements(Poll poll, Instances instances) {
@@ -285,10 +278,9 @@ public final class Rebalancer implements MemberLease.Listener {
             AssignmentWriter.transfer(term, partitions, term.isSurrendering() ? offer(poll, term) : null);
             partitions.forEach(runner::remove);
             moved.add(partitions.stream()
-                    .filter(partition ->
-                            partition.partition() != null && !poll.own().contains(partition.receiver()))
+                    .filter(partition -> partition.isOpened() && !poll.own().contains(partition.receiver()))
                     .count());
-            setup.requestPoll().run();
+            context.requestPoll().run();
         }));
     }
 
@@ -301,7 +293,7 @@ public final class Rebalancer implements MemberLease.Listener {
     }
 
     private void summarize(Poll poll, Instances instances, Set<Integer> abandoned) {
-        Shares shares = new Shares(instances.loads(instance -> true, planner.owners(poll.view())), setup.count());
+        Shares shares = new Shares(instances.loads(instance -> true, planner.owners(poll.view())), context.count());
         overview = Overview.of(
                 poll.view(), instances, abandoned, shares.target(poll.member.id()), refusedState(poll.view()));
         if (!poll.errors.isEmpty()
@@ -345,7 +337,7 @@ public final class Rebalancer implements MemberLease.Listener {
 
     @Override
     public void changed() {
-        setup.requestPoll().run();
+        context.requestPoll().run();
     }
 
     @Override
@@ -375,8 +367,9 @@ public final class Rebalancer implements MemberLease.Listener {
         return moved.sum();
     }
 
-    public List<Partition> held() {
-        return runner.held();
+    /** In the order of their numbers. */
+    List<OwnedPartition> workedOn() {
+        return runner.all().stream().filter(OwnedPartition::isWorkedOn).toList();
     }
 
     public List<PartitionProblem> problems() {
@@ -391,7 +384,7 @@ public final class Rebalancer implements MemberLease.Listener {
     public Map<String, String> checkpoints(int partition) {
         View view = overview.view();
         if (view == null) {
-            throw new IllegalStateException(setup.name() + ": this instance hasn't read the assignments yet");
+            throw new IllegalStateException(context.name() + ": this instance hasn't read the assignments yet");
         }
         // The partition may have moved to its record since the last poll.
         Map<String, String> shared = leases.all().get(view.writerOf(partition)).readState();

@@ -1,6 +1,8 @@
 /**
  * Shares the partitions among the instances. {@code Poller} is the thread, and {@code Rebalancer.poll} the algorithm.
- * It uses three packages, each of which depends only on the later ones: {@code plan}, {@code work} and {@code member}.
+ * {@code PartitionWiring} creates both at each start, and answers the calls of the public {@code Partitions}, which no
+ * class here uses. The algorithm needs three packages, each of which depends only on the later ones:
+ * {@code plan}, {@code work} and {@code member}.
  *
  * <p>Each instance holds a <em>member lease</em>, however many partitions it has. The fenced states of the member leases
  * contain the <em>assignments</em>. The assignment with the highest number names a partition's owner. Instances send each

@@ -116,7 +116,7 @@ class FailingWorkTest {
     void aPartitionWhoseCommitsKeepFailingGoesToAnotherInstance() {
         World world = world(4, 2);
         SimulatedInstance first = world.instances.get(0);
-        Partition failing = first.rebalancer.held().get(0);
+        Partition failing = first.partitions().get(0);
 
         Objects.requireNonNull(first.surrenders.get(failing.toString())).accept(SurrenderReason.STATE_UNAVAILABLE);
         world.rounds(2 * World.INTERVAL);
@@ -131,7 +131,7 @@ class FailingWorkTest {
     void aPartitionThatTheApplicationGivesUpGoesToAnotherInstance() {
         World world = world(4, 2);
         SimulatedInstance first = world.instances.get(0);
-        Partition failing = first.rebalancer.held().get(0);
+        Partition failing = first.partitions().get(0);
 
         failing.giveUp("The feed refuses this host.");
         world.rounds(2 * World.INTERVAL);

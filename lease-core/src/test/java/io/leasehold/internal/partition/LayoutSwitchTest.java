@@ -87,7 +87,7 @@ class LayoutSwitchTest {
         world.stopOldInstances();
         world.rounds(ENOUGH);
 
-        assertThat(world.instances.stream().flatMap(instance -> instance.rebalancer.held().stream()))
+        assertThat(world.instances.stream().flatMap(instance -> instance.partitions().stream()))
                 .hasSize(8)
                 .allMatch(partition -> owned(partition).record() != null);
     }
@@ -162,7 +162,7 @@ class LayoutSwitchTest {
         SimulatedInstance first = world.instances.get(1);
         world.stopOldInstances();
         world.roundsUntil("copied", ENOUGH, world::usesRecords);
-        Partition partition = first.rebalancer.held().stream()
+        Partition partition = first.partitions().stream()
                 .filter(each -> owned(each).record() != null)
                 .findFirst()
                 .orElseThrow();

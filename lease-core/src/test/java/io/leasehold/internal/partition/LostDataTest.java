@@ -142,7 +142,7 @@ class LostDataTest {
         instance.isIdle = true;
         SimulatedRow record = world.record(0);
         long before = Objects.requireNonNull(record.now).sequence();
-        record.duringRead = () -> instance.rebalancer.held().get(0).state().commit("position", "5");
+        record.duringRead = () -> instance.partitions().get(0).state().commit("position", "5");
         world.rounds(2 * World.INTERVAL);
         assertThat(Objects.requireNonNull(record.now).sequence()).isEqualTo(before + 1);
     }
@@ -151,7 +151,7 @@ class LostDataTest {
     void aTermWhoseStateIsDamagedTakesNothing() {
         World world = world(2, 1, Mode.SHARED);
         SimulatedInstance instance = world.instances.get(0);
-        instance.rebalancer.held().forEach(partition -> owned(partition).stop());
+        instance.partitions().forEach(partition -> owned(partition).stop());
 
         instance.terms.get(0).state().commitAlone(Map.of(MemberState.assignmentKey(5), "-"), Set.of());
         world.rounds(ENOUGH);
@@ -247,12 +247,12 @@ class LostDataTest {
         World world = world(1, 1);
         SimulatedInstance instance = world.instances.get(0);
         instance.isIdle = true;
-        Partition before = instance.rebalancer.held().get(0);
+        Partition before = instance.partitions().get(0);
 
         world.record(0).edit(Map.of("note", "by hand"));
         world.rounds(ENOUGH);
 
-        assertThat(instance.rebalancer.held()).hasSize(1).doesNotContain(before);
+        assertThat(instance.partitions()).hasSize(1).doesNotContain(before);
         assertThat(world.record(0).entries()).containsKey("note");
     }
 
@@ -276,7 +276,7 @@ class LostDataTest {
         World world = world(100, 1);
         world.instances.get(0).isIdle = true;
         PartitionState state =
-                owned(world.instances.get(0).rebalancer.held().get(99)).state();
+                owned(world.instances.get(0).partitions().get(99)).state();
         Connection transaction = (Connection) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> null);
 
@@ -290,14 +290,14 @@ class LostDataTest {
     @Test
     void workStopsIfAnotherEpochHasOpenedItsRecord() {
         World world = world(1, 1);
-        Partition partition = world.instances.get(0).rebalancer.held().get(0);
+        Partition partition = world.instances.get(0).partitions().get(0);
 
         StateSession unused = world.record(0).store(() -> {}).open(50, "another", "test");
         world.round();
         assertThat(partition.isHeld()).isFalse();
         world.rounds(ENOUGH);
 
-        assertThat(world.instances.get(0).rebalancer.held())
+        assertThat(world.instances.get(0).partitions())
                 .extracting(Partition::epoch)
                 .containsExactly(51L);
     }

@@ -6,7 +6,9 @@ import io.leasehold.internal.partition.member.MemberLease;
 import io.leasehold.internal.partition.member.MemberLease.Heartbeat;
 import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.internal.partition.member.MemberStore;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
+import io.leasehold.internal.partition.work.OwnedPartition;
+import io.leasehold.internal.partition.work.PartitionRunner.Callbacks;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionInternals;
 import io.leasehold.partition.Partitions;
@@ -66,7 +68,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
         this.isOld = isOld;
         RunningCalls calls = new RunningCalls("test", () -> world.nowNs);
         calls.setLimit(Duration.ofNanos(World.TTL * World.ROUND_NS));
-        Setup setup = new Setup(
+        PartitionContext context = new PartitionContext(
                 "test",
                 world.partitions,
                 false,
@@ -75,12 +77,11 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
                 World.TTL * World.ROUND_NS,
                 calls,
                 this,
-                this,
                 this::execute,
                 () -> world.nowNs,
                 () -> {});
-        rebalancer =
-                new Rebalancer(setup, () -> new MemberState.Member(id, weight, note), this, PartitionInternals.FACTORY);
+        Callbacks callbacks = new Callbacks(PartitionInternals.FACTORY, this::begin, this::end);
+        rebalancer = new Rebalancer(context, () -> new MemberState.Member(id, weight, note), this, callbacks);
     }
 
     private void execute(Runnable task) {
@@ -91,8 +92,12 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
         }
     }
 
+    List<Partition> partitions() {
+        return rebalancer.workedOn().stream().map(OwnedPartition::partition).toList();
+    }
+
     List<Integer> held() {
-        return rebalancer.held().stream().map(Partition::number).toList();
+        return partitions().stream().map(Partition::number).toList();
     }
 
     boolean canPoll() {
@@ -115,7 +120,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
         mostHeld = Math.max(mostHeld, held().size());
         if (!works && !isIdle) {
             works = true;
-            for (Partition partition : rebalancer.held()) {
+            for (Partition partition : partitions()) {
                 world.referee.work(partition);
                 commits = false;
             }

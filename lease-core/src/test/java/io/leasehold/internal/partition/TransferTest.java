@@ -112,7 +112,7 @@ class TransferTest {
         world.roundsUntil("the transfer has no answer", ENOUGH, () -> state.isUncertain);
         state.losesAnswer = entries -> false;
 
-        sender.rebalancer.held().get(0).state().commit("position", "5");
+        sender.partitions().get(0).state().commit("position", "5");
 
         assertThat(state.entries()).containsEntry("turn.1", "2 1").containsEntry("partition.0.position", "5");
     }

@@ -1,9 +1,10 @@
 package io.leasehold.internal.partition.member;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.FailureLogThrottle;
-import io.leasehold.partition.Partitions;
 import io.leasehold.partition.Partitions.Stores;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
@@ -22,15 +23,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Creates the stores of the member leases with the application's factory. Closes each lease store once. */
 public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     /** If a store can't list its leases, the search ends after this many unused names in a row. */
     private static final int LOOK_AHEAD = 64;
-
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     private final LeaseSettings settings;
     private final Function<LeaseSettings, Stores> stores;
@@ -49,7 +46,7 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
         this.preparation = preparation;
     }
 
-    /** See {@link Partitions#check()}. */
+    /** See {@code Partitions.check()}. */
     public void check() throws LeaseStoreException {
         int listed = first().lease().highestMember().orElse(0);
         boolean used = true;
@@ -99,7 +96,8 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
 
     @Override
     public MemberLease open(int number, MemberLease.Listener listener) {
-        return new ElectedMemberLease(number, settingsOf(number), storesOf(number), preparation, listener);
+        Stores own = storesOf(number);
+        return new ElectedMemberLease(number, settingsOf(number), own.lease(), own.state(), preparation, listener);
     }
 
     @Override

@@ -8,11 +8,11 @@ import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.internal.state.TransactionalState;
-import io.leasehold.partition.Partitions;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseStore;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -63,12 +63,13 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
     ElectedMemberLease(
             int number,
             LeaseSettings settings,
-            Partitions.Stores stores,
+            LeaseStore leases,
+            StateStore states,
             Consumer<LeaderLease> preparation,
             Listener listener) {
         this.number = number;
-        this.store = new PolledLeaseStore(stores.lease(), listener::changed);
-        this.states = stores.state();
+        this.store = new PolledLeaseStore(leases, listener::changed);
+        this.states = states;
         this.lease = new LeaderLease(settings, store, states);
         this.listener = listener;
         preparation.accept(lease);

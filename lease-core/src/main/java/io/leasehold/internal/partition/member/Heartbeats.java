@@ -21,9 +21,9 @@ public final class Heartbeats {
     private final Map<Integer, Seen> seen = new HashMap<>();
     private long nowNs;
 
-    public Heartbeats(Setup setup) {
+    public Heartbeats(PartitionContext context) {
         // Other instances may be configured with a longer renew interval.
-        this.silentAfterNs = Math.max(3 * setup.intervalNs(), setup.ttlNs() / 2);
+        this.silentAfterNs = Math.max(3 * context.intervalNs(), context.ttlNs() / 2);
     }
 
     /** Returns whether the lease has changed hands or was released. */

@@ -1,7 +1,8 @@
 package io.leasehold.internal.partition.member;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.internal.telemetry.Failures;
-import io.leasehold.partition.Partitions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -11,8 +12,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * All member leases up to the highest one that was ever used, and a spare. Finds them, and decides which ones this instance
@@ -25,9 +24,7 @@ public final class MemberLeases {
     /** A free lease is released only after this many polls. By then, no other instance is its standby any more. */
     private static final int POLLS_BEFORE_RELEASE = 3;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-
-    private final Setup setup;
+    private final PartitionContext context;
     private final MemberStore store;
     private final MemberLease.Listener listener;
     private final List<MemberLease> all = new CopyOnWriteArrayList<>();
@@ -38,8 +35,8 @@ public final class MemberLeases {
     private boolean spareFails;
     private volatile boolean closed;
 
-    public MemberLeases(Setup setup, MemberStore store, MemberLease.Listener listener) {
-        this.setup = setup;
+    public MemberLeases(PartitionContext context, MemberStore store, MemberLease.Listener listener) {
+        this.context = context;
         this.store = store;
         this.listener = listener;
     }
@@ -136,7 +133,7 @@ public final class MemberLeases {
                 }
             }
             if (spareFails) {
-                LOG.info("{}: further instances can join again", setup.name());
+                LOG.info("{}: further instances can join again", context.name());
             }
             spareFails = false;
         } catch (Exception e) {
@@ -144,11 +141,11 @@ public final class MemberLeases {
                 LOG.warn(
                         "{}: the lease {}-{} can't be read, so no further instance can join; retrying. The instances that"
                                 + " take part aren't affected. {}",
-                        setup.name(),
-                        setup.name(),
+                        context.name(),
+                        context.name(),
                         used,
                         e.getMessage());
-                LOG.debug("{}: the cause", setup.name(), e);
+                LOG.debug("{}: the cause", context.name(), e);
             }
             spareFails = true;
         }
@@ -191,15 +188,15 @@ public final class MemberLeases {
 
     /** The election may wait or refuse, for example after a deletion. So a vacant lease gets only one renew interval. */
     private boolean expectsClaim(MemberLease lease) {
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         return lease.isClaimable()
-                && nowNs - triedSinceNs.computeIfAbsent(lease.number(), unused -> nowNs) < setup.intervalNs();
+                && nowNs - triedSinceNs.computeIfAbsent(lease.number(), unused -> nowNs) < context.intervalNs();
     }
 
     private void releaseAfterDelay(MemberLease lease) {
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         long sinceNs = freeSinceNs.computeIfAbsent(lease.number(), unused -> nowNs);
-        if (nowNs - sinceNs >= POLLS_BEFORE_RELEASE * setup.pollNs()) {
+        if (nowNs - sinceNs >= POLLS_BEFORE_RELEASE * context.pollNs()) {
             freeSinceNs.remove(lease.number());
             lease.leave();
         }

@@ -48,7 +48,7 @@ public final class MemberReader {
      */
     private record Known(MemberState state, @Nullable Heartbeat before, boolean isWhole) {}
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final MemberLeases leases;
     private final Heartbeats heartbeats;
     private final Map<Integer, Known> known = new HashMap<>();
@@ -61,14 +61,14 @@ public final class MemberReader {
     private long busyUntilNs;
     private long fastUntilNs;
 
-    public MemberReader(Setup setup, MemberLeases leases, Heartbeats heartbeats) {
-        this.setup = setup;
+    public MemberReader(PartitionContext context, MemberLeases leases, Heartbeats heartbeats) {
+        this.context = context;
         this.leases = leases;
         this.heartbeats = heartbeats;
     }
 
     public Reading read() {
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         SortedMap<Integer, MemberTerm> terms = leases.terms();
         boolean termsChanged = last == null || !terms.equals(lastTerms);
         if (termsChanged) {
@@ -100,7 +100,7 @@ public final class MemberReader {
         for (MemberLease lease : leases.used()) {
             int member = lease.number();
             Heartbeat heartbeat = lease.heartbeat();
-            if (heartbeats.observe(member, heartbeat, setup.nowNs())) {
+            if (heartbeats.observe(member, heartbeat, context.nowNs())) {
                 stayBusy();
             }
             Known before = known.getOrDefault(member, new Known(MemberState.EMPTY, null, true));
@@ -121,7 +121,7 @@ public final class MemberReader {
             }
             states.add(known.getOrDefault(member, before).state);
         }
-        View view = new View(states, setup.count());
+        View view = new View(states, context.count());
         known.replaceAll(
                 (member, read) -> read.isWhole && !terms.containsKey(member) ? trim(read, member, view) : read);
         return view;
@@ -154,7 +154,7 @@ public final class MemberReader {
                 .filter(member -> isSender(view, member, own) || isReceiver(view, member, own))
                 .collect(Collectors.toSet());
         if (moved || !partners.containsAll(now)) {
-            fastUntilNs = setup.nowNs() + FAST_FOR_NS;
+            fastUntilNs = context.nowNs() + FAST_FOR_NS;
         }
         partners = now;
         last = view;
@@ -178,7 +178,7 @@ public final class MemberReader {
 
     /** Polls at the busy rate for two renew intervals. */
     public void stayBusy() {
-        busyUntilNs = setup.nowNs() + 2 * setup.intervalNs();
+        busyUntilNs = context.nowNs() + 2 * context.intervalNs();
     }
 
     private boolean isBusy(long nowNs) {
@@ -186,12 +186,12 @@ public final class MemberReader {
     }
 
     private long untilDueNs(long nowNs) {
-        return leasesReadNs + (isBusy(nowNs) ? setup.pollNs() : setup.intervalNs() / 2) - nowNs;
+        return leasesReadNs + (isBusy(nowNs) ? context.pollNs() : context.intervalNs() / 2) - nowNs;
     }
 
     /** The time until the next read. */
     public long delayNs() {
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         long delayNs = Math.max(0, untilDueNs(nowNs));
         return partners.isEmpty() || fastUntilNs - nowNs <= 0 ? delayNs : Math.min(delayNs, FAST_POLL_NS);
     }

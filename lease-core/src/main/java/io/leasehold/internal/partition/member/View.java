@@ -3,6 +3,7 @@ package io.leasehold.internal.partition.member;
 import io.leasehold.internal.partition.member.Assignment.Layout;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -106,12 +107,7 @@ public final class View {
     }
 
     boolean hasSameOwners(View other) {
-        for (int partition = 0; partition < newest.length; partition++) {
-            if (newest[partition].member() != other.newest[partition].member()) {
-                return false;
-            }
-        }
-        return true;
+        return Arrays.equals(newest, other.newest, Comparator.comparingInt(Assignment::member));
     }
 
     public boolean hasSameAssignments(View other) {

@@ -6,7 +6,7 @@ import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.internal.partition.member.MemberState.Member;
 import io.leasehold.internal.partition.member.MemberState.Offer;
 import io.leasehold.internal.partition.member.MemberTerm;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.member.View;
 import io.leasehold.internal.partition.work.OwnedPartition;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects changes to the state of one member lease that this instance holds, and writes them in one commit. */
 public final class AssignmentWriter {
-    private final Setup setup;
+    private final PartitionContext context;
     private final View view;
     private final MemberTerm term;
     private final MemberState stored;
@@ -27,8 +27,8 @@ public final class AssignmentWriter {
     private final Set<String> removals = new HashSet<>();
     private final List<OwnedPartition> taken = new ArrayList<>();
 
-    public AssignmentWriter(Setup setup, View view, MemberTerm term) {
-        this.setup = setup;
+    public AssignmentWriter(PartitionContext context, View view, MemberTerm term) {
+        this.context = context;
         this.view = view;
         this.term = term;
         this.stored = view.state(term.member());
@@ -44,7 +44,7 @@ public final class AssignmentWriter {
             entries.putAll(checkpoints);
         }
         entries.put(MemberState.assignmentKey(partition), next.toString());
-        taken.add(new OwnedPartition(setup, partition, next, term, checkpoints));
+        taken.add(new OwnedPartition(context, partition, next, term, checkpoints));
     }
 
     /** Notes that a partition's record was opened, so that its loss is noticed. */
@@ -75,7 +75,7 @@ public final class AssignmentWriter {
     /** Adds the entries that describe the lease's holder. */
     public void describe(Member member, Offer offer) {
         set(MemberState.MEMBER, member.toString());
-        set(MemberState.COUNT, String.valueOf(setup.isHint() ? 0 : setup.count()));
+        set(MemberState.COUNT, String.valueOf(context.isHint() ? 0 : context.count()));
         set(MemberState.OFFER, offer.toString());
     }
 

@@ -1,7 +1,7 @@
 package io.leasehold.internal.partition.plan;
 
 import io.leasehold.internal.partition.member.Assignment.Layout;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.member.View;
 import io.leasehold.internal.partition.plan.Instances.Instance;
 import io.leasehold.internal.partition.work.OwnedPartition;
@@ -37,17 +37,17 @@ public final class TransferPlanner {
         UNMOVABLE
     }
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final PartitionRunner runner;
     private final Map<Integer, Long> announcedNs = new HashMap<>();
     private @Nullable Long unbalancedSinceNs;
     private int stopsLeft;
     private long lastStopNs;
 
-    public TransferPlanner(Setup setup, PartitionRunner runner) {
-        this.setup = setup;
+    public TransferPlanner(PartitionContext context, PartitionRunner runner) {
+        this.context = context;
         this.runner = runner;
-        this.lastStopNs = setup.nowNs();
+        this.lastStopNs = context.nowNs();
     }
 
     /** The member lease that each partition is at, or is about to go to. */
@@ -92,14 +92,14 @@ public final class TransferPlanner {
     private int stopping() {
         return (int) runner.all().stream()
                 .filter(partition -> partition.is(Stage.ENDING)
-                        ? partition.endFailure() == null && partition.inStageNs() < setup.pollNs()
+                        ? partition.endFailure() == null && partition.inStageNs() < context.pollNs()
                         : partition.is(Stage.STOPPED) && !partition.stays())
                 .count();
     }
 
     /** The backlog of the receivers. A receiver that is stuck delays the next transfers by one poll at most. */
     private int arriving(View view, Set<Integer> receivers) {
-        if (setup.nowNs() - lastStopNs >= setup.pollNs()) {
+        if (context.nowNs() - lastStopNs >= context.pollNs()) {
             return 0;
         }
         return (int) IntStream.range(0, view.count())
@@ -167,12 +167,12 @@ public final class TransferPlanner {
             Map<OwnedPartition, Rank> ranks,
             Set<Integer> announced,
             Instances instances) {
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         if (leaving.isEmpty() || unbalancedSinceNs == null) {
             unbalancedSinceNs = nowNs;
         }
         boolean waitsForNewcomers = !instances.all().stream().allMatch(Instance::steady)
-                && nowNs - unbalancedSinceNs < INTERVALS_FOR_NEWCOMERS * setup.intervalNs();
+                && nowNs - unbalancedSinceNs < INTERVALS_FOR_NEWCOMERS * context.intervalNs();
         Set<Integer> receivers = new TreeSet<>();
         leaving.forEach((partition, receiver) -> {
             Rank rank = ranks.get(partition);
@@ -181,7 +181,7 @@ public final class TransferPlanner {
             } else if (!waitsForNewcomers) {
                 receivers.add(receiver);
                 long sinceNs = announcedNs.computeIfAbsent(receiver, unused -> nowNs);
-                if (announced.contains(receiver) && nowNs - sinceNs >= setup.pollNs() && stopsLeft-- > 0) {
+                if (announced.contains(receiver) && nowNs - sinceNs >= context.pollNs() && stopsLeft-- > 0) {
                     lastStopNs = nowNs;
                     partition.transferTo(receiver);
                 }

@@ -1,7 +1,6 @@
 package io.leasehold.internal.partition.work;
 
 import io.leasehold.partition.Partition;
-import io.leasehold.partition.Partitions;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -10,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** Applies an action to each partition, as {@link Partitions#forEach} describes. Thread-safe. */
+/** Applies an action to each partition, as {@code Partitions.forEach} describes. Thread-safe. */
 public final class ForEach {
     /** By the class of an action, the partition for which an executor has refused it. */
     private final Map<Class<?>, Integer> refusedAt = new ConcurrentHashMap<>();

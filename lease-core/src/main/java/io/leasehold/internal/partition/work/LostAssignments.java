@@ -1,7 +1,7 @@
 package io.leasehold.internal.partition.work;
 
 import io.leasehold.internal.partition.member.Assignment;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.member.View;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
@@ -21,13 +21,13 @@ public final class LostAssignments {
     /** @param visible the number of the assignment that counted when the loss was noticed */
     private record Loss(long visible, long epoch, long sinceNs) {}
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final Assignment[] highest;
     private final Map<Integer, Loss> losses = new ConcurrentSkipListMap<>();
 
-    public LostAssignments(Setup setup) {
-        this.setup = setup;
-        this.highest = new Assignment[setup.count()];
+    public LostAssignments(PartitionContext context) {
+        this.context = context;
+        this.highest = new Assignment[context.count()];
         Arrays.fill(highest, Assignment.FIRST);
     }
 
@@ -51,7 +51,7 @@ public final class LostAssignments {
 
     /** Thread-safe. */
     void recordIsAhead(OwnedPartition partition, long epoch) {
-        losses.put(partition.number(), new Loss(partition.epoch(), epoch, setup.nowNs()));
+        losses.put(partition.number(), new Loss(partition.epoch(), epoch, context.nowNs()));
     }
 
     /**
@@ -63,10 +63,10 @@ public final class LostAssignments {
     public @Nullable Assignment next(int partition, Assignment visible, Set<Integer> own) {
         Assignment known = highest[partition];
         if (known.number() > visible.number() && !own.contains(known.member())) {
-            losses.putIfAbsent(partition, new Loss(visible.number(), known.number(), setup.nowNs()));
+            losses.putIfAbsent(partition, new Loss(visible.number(), known.number(), context.nowNs()));
         }
         Loss loss = losses.get(partition);
-        if (loss != null && setup.nowNs() - loss.sinceNs < setup.ttlNs()) {
+        if (loss != null && context.nowNs() - loss.sinceNs < context.ttlNs()) {
             return null;
         }
         long number = Math.max(Math.max(visible.number(), known.number()), loss == null ? 0 : loss.epoch);

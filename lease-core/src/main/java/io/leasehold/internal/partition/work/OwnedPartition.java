@@ -1,16 +1,18 @@
 package io.leasehold.internal.partition.work;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.internal.InFlight;
 import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.partition.member.Assignment;
 import io.leasehold.internal.partition.member.Assignment.Layout;
 import io.leasehold.internal.partition.member.MemberTerm;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.member.PendingAssignments;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
-import io.leasehold.partition.Partitions;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -19,9 +21,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One assignment to this instance, from its write until the work has stopped. {@link PartitionRunner} drives it. Thread-safe. */
 public final class OwnedPartition {
@@ -44,9 +45,7 @@ public final class OwnedPartition {
         STOPPED
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-
-    private final Setup setup;
+    private final PartitionContext context;
     private final int number;
     private final String callName;
     private final Assignment assignment;
@@ -74,11 +73,11 @@ public final class OwnedPartition {
     /** Never changes once it is set, because the receiver may have read the transfer. */
     private volatile int receiver = NONE;
 
-    /** @param inherited the checkpoints that the member's state has, with their full keys */
+    /** @param shared the checkpoints that the member's state has, with their full keys */
     public OwnedPartition(
-            Setup setup, int number, Assignment assignment, MemberTerm term, Map<String, String> inherited) {
-        this.inherited = inherited;
-        this.setup = setup;
+            PartitionContext context, int number, Assignment assignment, MemberTerm term, Map<String, String> shared) {
+        this.inherited = shared;
+        this.context = context;
         this.number = number;
         this.callName = "a call for partition " + number;
         this.assignment = assignment;
@@ -115,26 +114,28 @@ public final class OwnedPartition {
         return record;
     }
 
-    /** The application's view; null until the state is open. */
-    public @Nullable Partition partition() {
-        return partition;
+    /** Whether the state has been opened. That precedes the handler's {@code begin}. */
+    public boolean isOpened() {
+        return partition != null;
     }
 
-    /** The checkpoints. Call it only once there is a {@link #partition()}. */
+    /** The application's view. Call it only if {@link #isOpened()}. */
+    public Partition partition() {
+        return Objects.requireNonNull(partition);
+    }
+
+    /** The checkpoints. Call it only if {@link #isOpened()}. */
     public PartitionState state() {
         return Objects.requireNonNull(state);
     }
 
     /** @param own the partition's record; null if the checkpoints are in the member's state */
-    Partition opened(@Nullable PartitionRecord own, PartitionFactory factory) {
-        state = own == null
-                ? new PartitionState(this, term.state(), term.pending(), commits, setup.transactions())
-                : new PartitionState(
-                        this, own.state(), new PendingAssignments(term::isHeld), commits, setup.transactions());
-        Partition opened = factory.create(this);
+    void opened(@Nullable PartitionRecord own, Function<OwnedPartition, Partition> view) {
+        TransactionalState stored = own == null ? term.state() : own.state();
+        PendingAssignments pending = own == null ? term.pending() : new PendingAssignments(term::isHeld);
+        state = new PartitionState(this, stored, pending, commits, context.transactions());
         record = own;
-        partition = opened;
-        return opened;
+        partition = view.apply(this);
     }
 
     public boolean is(Stage expected) {
@@ -146,12 +147,12 @@ public final class OwnedPartition {
         if (!is(from)) {
             return false;
         }
-        stageSinceNs = setup.nowNs();
+        stageSinceNs = context.nowNs();
         return stage.compareAndSet(from, to);
     }
 
     public long inStageNs() {
-        return setup.nowNs() - stageSinceNs;
+        return context.nowNs() - stageSinceNs;
     }
 
     public boolean isHeld() {
@@ -176,7 +177,7 @@ public final class OwnedPartition {
         if (!isEnding()) {
             givenUpBecause = reason;
             stop();
-            setup.requestPoll().run();
+            context.requestPoll().run();
         }
     }
 
@@ -231,23 +232,22 @@ public final class OwnedPartition {
 
     /** Runs an action, unless the work has to stop. The partition doesn't move meanwhile. */
     void run(Consumer<Partition> action) {
-        Partition opened = partition;
-        if (opened == null || !running.tryBegin()) {
+        if (!isOpened() || !running.tryBegin()) {
             return;
         }
         try {
-            runAction(opened, action);
+            runAction(action);
         } finally {
             running.end();
         }
     }
 
-    private void runAction(Partition opened, Consumer<Partition> action) {
-        RunningCalls.Call call = setup.calls().begin(callName, null);
+    private void runAction(Consumer<Partition> action) {
+        RunningCalls.Call call = context.calls().begin(callName, null);
         try {
             actions.add(call);
             if (!isEnding()) {
-                state().fenceAll(() -> action.accept(opened));
+                state().fenceAll(() -> action.accept(partition()));
             }
         } finally {
             actions.remove(call);
@@ -257,7 +257,7 @@ public final class OwnedPartition {
 
     /** Runs work on this partition, which is reported if it hangs. */
     void runAsCall(Runnable task) {
-        setup.calls().run(callName, task);
+        context.calls().run(callName, task);
     }
 
     /** Runs an action on an executor, unless the same one hasn't finished yet. */
@@ -292,7 +292,7 @@ public final class OwnedPartition {
                     "An action of forEach",
                     " If forEach has no executor, the other partitions wait for it.");
         }
-        boolean overdue = inStageNs() >= setup.calls().limit().toNanos();
+        boolean overdue = inStageNs() >= context.calls().limit().toNanos();
         if (overdue && (is(Stage.OPENING) || is(Stage.BEGINNING))) {
             return hangs(Kind.BEGIN_HANGS, "The start of the work", "");
         }
@@ -309,12 +309,12 @@ public final class OwnedPartition {
         return new PartitionProblem(
                 number,
                 kind,
-                call + " hasn't finished within " + setup.calls().limit() + "." + consequence
+                call + " hasn't finished within " + context.calls().limit() + "." + consequence
                         + " The log shows where it waits.");
     }
 
     @Override
     public String toString() {
-        return setup.name() + ", partition " + number + ", epoch " + epoch();
+        return context.name() + ", partition " + number + ", epoch " + epoch();
     }
 }

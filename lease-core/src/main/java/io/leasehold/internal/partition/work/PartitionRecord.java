@@ -1,22 +1,20 @@
 package io.leasehold.internal.partition.work;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.partition.member.Assignment.Layout;
+import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.internal.partition.member.MemberTerm;
 import io.leasehold.internal.state.TransactionalState;
-import io.leasehold.partition.Partitions;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The open state of one partition, apart from the states of the member leases. It is fenced by the partition's epoch. */
 public record PartitionRecord(StateStore store, TransactionalState state) {
@@ -25,8 +23,6 @@ public record PartitionRecord(StateStore store, TransactionalState state) {
 
     /** Every record in use has this entry, so an empty one is new or has lost its checkpoints. */
     private static final String IN_USE = "in-use";
-
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     /** The record has an epoch that no visible assignment explains. */
     static final class AheadException extends StateStoreException {
@@ -85,7 +81,7 @@ public record PartitionRecord(StateStore store, TransactionalState state) {
         }
         TransactionalState state = term.stateIn(owned.toString(), owned.epoch(), session, onSurrender);
         if (replacement != null) {
-            fill(state, PartitionState.prefixed(replacement, owned.number()));
+            fill(state, PartitionState.prefixed(replacement, MemberState.prefix(owned.number())));
         } else if (session.entries().isEmpty()) {
             fill(state, owned.inherited());
         }
@@ -95,9 +91,7 @@ public record PartitionRecord(StateStore store, TransactionalState state) {
     private static void fill(TransactionalState state, Map<String, String> checkpoints) {
         Map<String, String> entries = new HashMap<>(checkpoints);
         entries.put(IN_USE, "");
-        Set<String> removals = new HashSet<>(state.acknowledged().keySet());
-        removals.removeAll(entries.keySet());
-        state.commitAlone(entries, removals);
+        PartitionState.replace(state, entries);
     }
 
     /** The entries that the next worker would find. */

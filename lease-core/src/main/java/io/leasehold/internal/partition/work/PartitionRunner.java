@@ -1,34 +1,42 @@
 package io.leasehold.internal.partition.work;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.partition.member.Assignment.Layout;
 import io.leasehold.internal.partition.member.MemberStore;
 import io.leasehold.internal.partition.member.MemberTerm;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.work.OwnedPartition.Stage;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem.Kind;
-import io.leasehold.partition.Partitions;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Starts and stops the work on the partitions of this instance. Each call of the handler runs on a worker of its own, so a call
  * that hangs blocks only its partition. Thread-safe.
  */
 public final class PartitionRunner {
+    /**
+     * The application's handler.
+     *
+     * @param view creates the handler's argument, whose constructor isn't public
+     */
+    public record Callbacks(
+            Function<OwnedPartition, Partition> view, Consumer<Partition> begin, Consumer<Partition> end) {}
+
     /** More would queue up in the store, ahead of the renewals. */
     private static final int OPENS_AT_ONCE = 8;
 
@@ -36,14 +44,13 @@ public final class PartitionRunner {
     private static final long SLOW_END_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final MemberStore store;
     private final StartFailures failures;
     private final LostAssignments lostAssignments;
     private final Replacements replacements;
-    private final PartitionFactory factory;
+    private final Callbacks callbacks;
     private final Executor opener;
 
     /** Only the polling thread adds and removes partitions. */
@@ -52,19 +59,19 @@ public final class PartitionRunner {
     private final Set<MemberTerm> slowEnds = ConcurrentHashMap.newKeySet();
 
     public PartitionRunner(
-            Setup setup,
+            PartitionContext context,
             MemberStore store,
             StartFailures failures,
             LostAssignments lostAssignments,
             Replacements replacements,
-            PartitionFactory factory) {
-        this.setup = setup;
+            Callbacks callbacks) {
+        this.context = context;
         this.store = store;
         this.failures = failures;
         this.lostAssignments = lostAssignments;
         this.replacements = replacements;
-        this.factory = factory;
-        this.opener = new LimitedExecutor(setup.workers(), OPENS_AT_ONCE);
+        this.callbacks = callbacks;
+        this.opener = new LimitedExecutor(context.workers(), OPENS_AT_ONCE);
     }
 
     /** In the order of their numbers. */
@@ -74,14 +81,6 @@ public final class PartitionRunner {
 
     public @Nullable OwnedPartition get(int number) {
         return owned.get(number);
-    }
-
-    public List<Partition> held() {
-        return all().stream()
-                .filter(OwnedPartition::isWorkedOn)
-                .map(OwnedPartition::partition)
-                .filter(Objects::nonNull)
-                .toList();
     }
 
     public void add(OwnedPartition partition) {
@@ -110,7 +109,7 @@ public final class PartitionRunner {
         if (partition.isEnding()) {
             stop(partition);
         } else if (partition.advance(Stage.NEW, Stage.QUEUED)) {
-            Executor executor = partition.layout() == Layout.SHARED ? setup.workers() : opener;
+            Executor executor = partition.layout() == Layout.SHARED ? context.workers() : opener;
             execute(executor, () -> open(partition), partition, Stage.QUEUED, Stage.NEW);
         }
     }
@@ -121,11 +120,11 @@ public final class PartitionRunner {
         }
         Replacements.Request replacement = replacements.take(partition.number());
         try {
-            Partition opened = openState(partition, replacement == null ? null : replacement.entries());
+            openState(partition, replacement == null ? null : replacement.entries());
             if (replacement != null) {
                 replacement.done().complete(null);
             }
-            setup.workers().execute(() -> partition.runAsCall(() -> begin(partition, opened)));
+            context.workers().execute(() -> partition.runAsCall(() -> begin(partition)));
         } catch (Throwable e) {
             if (replacement != null) {
                 replacement.done().completeExceptionally(e);
@@ -134,21 +133,21 @@ public final class PartitionRunner {
         }
     }
 
-    private Partition openState(OwnedPartition partition, @Nullable Map<String, String> replacement) {
+    private void openState(OwnedPartition partition, @Nullable Map<String, String> replacement) {
         if (partition.layout() != Layout.SHARED) {
             PartitionRecord record = PartitionRecord.open(
-                    setup.name(),
+                    context.name(),
                     store.record(partition.number()),
                     partition,
                     replacement,
                     reason -> surrendered(partition, reason));
-            return partition.opened(record, factory);
+            partition.opened(record, callbacks.view);
+        } else {
+            partition.opened(null, callbacks.view);
+            if (replacement != null) {
+                PartitionState.replace(partition.state(), replacement);
+            }
         }
-        Partition opened = partition.opened(null, factory);
-        if (replacement != null) {
-            partition.state().replace(replacement);
-        }
-        return opened;
     }
 
     /** The record was opened by another instance, was changed by hand, or can't be written. */
@@ -164,15 +163,15 @@ public final class PartitionRunner {
         if (shouldLog && reason == SurrenderReason.STATE_UNAVAILABLE) {
             failures.refuse(partition.number(), Kind.COMMITS_FAIL, "The checkpoints can't be written here", "");
         }
-        setup.requestPoll().run();
+        context.requestPoll().run();
     }
 
-    private void begin(OwnedPartition partition, Partition opened) {
+    private void begin(OwnedPartition partition) {
         if (partition.isEnding() || !partition.advance(Stage.OPENING, Stage.BEGINNING)) {
             return;
         }
         try {
-            partition.state().fenceAll(() -> setup.handler().begin(opened));
+            partition.state().fenceAll(() -> callbacks.begin.accept(partition.partition()));
             failures.succeeded(partition.number());
         } catch (Throwable e) {
             // Handlers in other languages throw checked exceptions.
@@ -204,23 +203,23 @@ public final class PartitionRunner {
             // The handler hasn't been called, and never will be.
             partition.seal();
             partition.advance(Stage.ENDING, Stage.STOPPED);
-        } else if ((partition.endFailure() == null || partition.inStageNs() >= Math.min(setup.pollNs(), SLOW_END_NS))
+        } else if ((partition.endFailure() == null || partition.inStageNs() >= Math.min(context.pollNs(), SLOW_END_NS))
                 && partition.advance(Stage.RUNNING, Stage.ENDING)) {
-            execute(setup.workers(), () -> end(partition), partition, Stage.ENDING, Stage.RUNNING);
+            execute(context.workers(), () -> end(partition), partition, Stage.ENDING, Stage.RUNNING);
         }
     }
 
     /** If the handler throws, the partition returns to RUNNING, so that {@link #stop} tries again. */
     private void end(OwnedPartition partition) {
         try {
-            setup.handler().end(Objects.requireNonNull(partition.partition()));
+            callbacks.end.accept(partition.partition());
             String reason = partition.givenUpBecause();
             if (reason != null) {
                 failures.refuse(partition.number(), Kind.WORK_FAILS, "The work keeps failing here", " " + reason);
             }
             partition.seal();
             partition.advance(Stage.ENDING, Stage.STOPPED);
-            setup.requestPoll().run();
+            context.requestPoll().run();
         } catch (Throwable e) {
             if (partition.endFailure() == null) {
                 LOG.warn("{}: the work can't be stopped; retrying", partition, e);
@@ -243,7 +242,7 @@ public final class PartitionRunner {
 
     /** Returns when the work of a term has stopped. Throws if the term is over and the work may go on. */
     public void endAll(MemberTerm term) {
-        long begunNs = setup.nowNs();
+        long begunNs = context.nowNs();
         List<OwnedPartition> left = all().stream()
                 .filter(partition -> partition.term().equals(term))
                 .toList();
@@ -257,7 +256,7 @@ public final class PartitionRunner {
                 if (left.isEmpty()) {
                     return;
                 }
-                if (setup.nowNs() - begunNs >= SLOW_END_NS) {
+                if (context.nowNs() - begunNs >= SLOW_END_NS) {
                     endsSlowly(term, left);
                 }
                 LockSupport.parkNanos(this, pauseNs);
@@ -273,7 +272,7 @@ public final class PartitionRunner {
             throw new IllegalStateException("The term is over, but this work hasn't stopped: " + left);
         }
         if (slowEnds.add(term)) {
-            setup.requestPoll().run();
+            context.requestPoll().run();
         }
     }
 

@@ -56,11 +56,11 @@ public final class PartitionState extends TransactionalState {
         partition.runAsCall(task);
     }
 
-    /** Makes these entries the only ones, in no transaction. */
-    void replace(Map<String, String> entries) {
-        Set<String> removals = new HashSet<>(acknowledged().keySet());
+    /** Makes these entries the only ones of a state, in no transaction. */
+    static void replace(TransactionalState state, Map<String, String> entries) {
+        Set<String> removals = new HashSet<>(state.acknowledged().keySet());
         removals.removeAll(entries.keySet());
-        commitAlone(entries, removals);
+        state.commitAlone(entries, removals);
     }
 
     @Override
@@ -88,7 +88,7 @@ public final class PartitionState extends TransactionalState {
     @Override
     public void checkCommit(Map<String, String> entries, Set<String> removals) {
         requireUsable("commit");
-        stored.checkCommit(prefixed(entries), prefixed(removals));
+        stored.checkCommit(prefixed(entries, prefix), prefixed(removals));
     }
 
     @Override
@@ -105,7 +105,7 @@ public final class PartitionState extends TransactionalState {
             BiConsumer<Map<String, String>, Set<String>> commit, Map<String, String> entries, Set<String> removals) {
         enter();
         try {
-            boolean unused = pending.repeat(prefixed(entries), all -> {
+            boolean unused = pending.repeat(prefixed(entries, prefix), all -> {
                 commit.accept(all, prefixed(removals));
                 return true;
             });
@@ -119,7 +119,7 @@ public final class PartitionState extends TransactionalState {
         enter();
         Transactions.Ending ending;
         try {
-            ending = pending.repeat(prefixed(entries), all -> stored.joinWith(write, all, prefixed(removals)));
+            ending = pending.repeat(prefixed(entries, prefix), all -> stored.joinWith(write, all, prefixed(removals)));
         } catch (Throwable e) {
             commits.end();
             partition.joinFailed();
@@ -140,12 +140,7 @@ public final class PartitionState extends TransactionalState {
         }
     }
 
-    private Map<String, String> prefixed(Map<String, String> entries) {
-        return prefixed(entries, partition.number());
-    }
-
-    static Map<String, String> prefixed(Map<String, String> entries, int partition) {
-        String prefix = MemberState.prefix(partition);
+    static Map<String, String> prefixed(Map<String, String> entries, String prefix) {
         return entries.entrySet().stream()
                 .collect(Collectors.toMap(entry -> prefix + entry.getKey(), Map.Entry::getValue));
     }

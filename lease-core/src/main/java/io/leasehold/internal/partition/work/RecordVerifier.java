@@ -1,7 +1,8 @@
 package io.leasehold.internal.partition.work;
 
-import io.leasehold.internal.partition.member.Setup;
-import io.leasehold.partition.Partitions;
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
+import io.leasehold.internal.partition.member.PartitionContext;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -9,8 +10,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Notices partition records that were deleted or edited while their work runs. Reads one record per renew interval, whatever the
@@ -18,23 +17,21 @@ import org.slf4j.LoggerFactory;
  * written again. Used by the polling thread.
  */
 public final class RecordVerifier {
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-
-    private final Setup setup;
+    private final PartitionContext context;
     private final AtomicBoolean running = new AtomicBoolean();
     private long verifiedAtNs;
     private int next;
 
-    public RecordVerifier(Setup setup) {
-        this.setup = setup;
-        this.verifiedAtNs = setup.nowNs();
+    public RecordVerifier(PartitionContext context) {
+        this.context = context;
+        this.verifiedAtNs = context.nowNs();
     }
 
     public void verifyIfDue(Collection<OwnedPartition> owned) {
-        if (setup.nowNs() - verifiedAtNs < setup.intervalNs() || running.get()) {
+        if (context.nowNs() - verifiedAtNs < context.intervalNs() || running.get()) {
             return;
         }
-        verifiedAtNs = setup.nowNs();
+        verifiedAtNs = context.nowNs();
         List<OwnedPartition> open = owned.stream()
                 .filter(partition -> partition.isWorkedOn() && partition.record() != null)
                 .toList();
@@ -44,7 +41,7 @@ public final class RecordVerifier {
                             Stream.of(open.get(next)), open.stream().filter(OwnedPartition::takeJoinFailure))
                     .distinct()
                     .toList();
-            setup.workers().execute(() -> verify(samples, open));
+            context.workers().execute(() -> verify(samples, open));
         }
     }
 
@@ -55,7 +52,7 @@ public final class RecordVerifier {
                 open.forEach(RecordVerifier::rewrite);
             }
         } catch (Exception e) {
-            LOG.debug("{}: the partition records can't be verified", setup.name(), e);
+            LOG.debug("{}: the partition records can't be verified", context.name(), e);
         } finally {
             running.set(false);
         }

@@ -1,7 +1,7 @@
 package io.leasehold.internal.partition.work;
 
 import io.leasehold.NotHolderException;
-import io.leasehold.internal.partition.member.Setup;
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.state.StateStoreException;
 import java.nio.charset.CharsetEncoder;
 import java.nio.charset.StandardCharsets;
@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 public final class Replacements {
     public record Request(Map<String, String> entries, CompletableFuture<Void> done) {}
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final Map<Integer, Request> waiting = new ConcurrentHashMap<>();
 
-    public Replacements(Setup setup) {
-        this.setup = setup;
+    public Replacements(PartitionContext context) {
+        this.context = context;
     }
 
     public Request submit(int partition, Map<String, String> entries) {
@@ -36,14 +36,15 @@ public final class Replacements {
         if (waiting.putIfAbsent(partition, request) != null) {
             throw refused(partition, "another replacement is waiting. Try again when it has finished");
         }
-        setup.requestPoll().run();
+        context.requestPoll().run();
         return request;
     }
 
     /** Blocks until the entries are durable, at most for a ttl. */
-    public void await(int partition, Request request) {
+    public void replace(int partition, Map<String, String> entries) {
+        Request request = submit(partition, entries);
         try {
-            request.done.get(setup.ttlNs(), TimeUnit.NANOSECONDS);
+            request.done.get(context.ttlNs(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
         } catch (InterruptedException e) {
@@ -57,7 +58,7 @@ public final class Replacements {
     private RuntimeException withdraw(int partition, Request request, String reason) {
         return waiting.remove(partition, request)
                 ? refused(partition, reason)
-                : new StateStoreException(setup.name() + ", partition " + partition
+                : new StateStoreException(context.name() + ", partition " + partition
                         + ": the new checkpoints are still being written; the outcome is unknown");
     }
 
@@ -80,6 +81,6 @@ public final class Replacements {
 
     private NotHolderException refused(int partition, String reason) {
         return new NotHolderException(
-                setup.name() + ", partition " + partition + ": the checkpoints were not replaced, because " + reason);
+                context.name() + ", partition " + partition + ": the checkpoints were not replaced, because " + reason);
     }
 }

@@ -1,18 +1,17 @@
 package io.leasehold.internal.partition.work;
 
-import io.leasehold.internal.partition.member.Setup;
-import io.leasehold.internal.telemetry.Failures;
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+import static io.leasehold.internal.telemetry.Failures.describe;
+
+import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
-import io.leasehold.partition.Partitions;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The partitions whose work can't begin here. Thread-safe.
@@ -25,7 +24,6 @@ public final class StartFailures {
     private static final int LONGEST_BACK_OFF_INTERVALS = 12;
     private static final int REMEMBERED_BACK_OFFS = 3;
     private static final String HANDED_ON = ", so the partition goes to another instance if one accepts it.";
-    private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
     private record Failure(int attempts, long atNs, Kind kind, String description) {
         /** Without its checkpoints, a partition couldn't begin elsewhere either. */
@@ -34,7 +32,7 @@ public final class StartFailures {
         }
     }
 
-    private final Setup setup;
+    private final PartitionContext context;
     private final long longestBackOffNs;
     private final Map<Integer, Failure> failures = new TreeMap<>();
     private Set<Integer> owned = Set.of();
@@ -42,25 +40,20 @@ public final class StartFailures {
     private long refusedAtNs;
     private boolean recovered;
 
-    public StartFailures(Setup setup) {
-        this.setup = setup;
-        this.longestBackOffNs = LONGEST_BACK_OFF_INTERVALS * setup.intervalNs();
+    public StartFailures(PartitionContext context) {
+        this.context = context;
+        this.longestBackOffNs = LONGEST_BACK_OFF_INTERVALS * context.intervalNs();
     }
 
     synchronized void failed(OwnedPartition partition, Throwable cause) {
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         Failure before = failures.get(partition.number());
         int attempts = before == null ? 1 : before.attempts + 1;
         boolean lost = cause instanceof PartitionRecord.LostException;
-        failures.put(
-                partition.number(),
-                lost
-                        ? new Failure(attempts, nowNs, Kind.CHECKPOINTS_LOST, PartitionRecord.LOST)
-                        : new Failure(
-                                attempts,
-                                nowNs,
-                                Kind.BEGIN_FAILS,
-                                "The work can't be started here" + HANDED_ON + " " + Failures.describe(cause)));
+        Kind kind = lost ? Kind.CHECKPOINTS_LOST : Kind.BEGIN_FAILS;
+        String description =
+                lost ? PartitionRecord.LOST : "The work can't be started here" + HANDED_ON + " " + describe(cause);
+        failures.put(partition.number(), new Failure(attempts, nowNs, kind, description));
         if (attempts == ATTEMPTS) {
             refusedAtNs = nowNs;
             recovered = false;
@@ -76,7 +69,7 @@ public final class StartFailures {
 
     /** Refuses a partition at once, after a failure that has already been retried for long. */
     synchronized void refuse(int partition, Kind kind, String problem, String detail) {
-        refusedAtNs = setup.nowNs();
+        refusedAtNs = context.nowNs();
         recovered = false;
         failures.put(partition, new Failure(ATTEMPTS, refusedAtNs, kind, problem + HANDED_ON + detail));
     }
@@ -86,21 +79,17 @@ public final class StartFailures {
         recovered = true;
     }
 
-    synchronized boolean isFailing(int partition) {
-        return failures.containsKey(partition);
-    }
-
     synchronized boolean mayRetry(int partition) {
         Failure last = failures.get(partition);
         return last == null
-                || setup.nowNs() - last.atNs
-                        >= Math.min(longestBackOffNs, setup.pollNs() << Math.min(last.attempts - 1, 6));
+                || context.nowNs() - last.atNs
+                        >= Math.min(longestBackOffNs, context.pollNs() << Math.min(last.attempts - 1, 6));
     }
 
     /** Sets this instance's partitions. Forgets the failures of those that have left, except recent refusals. */
     public synchronized void update(Set<Integer> ownedNow) {
         owned = ownedNow;
-        long nowNs = setup.nowNs();
+        long nowNs = context.nowNs();
         failures.entrySet()
                 .removeIf(entry -> !owned.contains(entry.getKey())
                         && (recovered
@@ -119,12 +108,12 @@ public final class StartFailures {
     public synchronized int limit() {
         Set<Integer> refused = refused();
         if (refused.isEmpty()) {
-            return setup.count();
+            return context.count();
         }
         int accepted =
                 (int) owned.stream().filter(each -> !refused.contains(each)).count();
-        boolean isOnTrial = owned.stream().anyMatch(each -> isFailing(each) && !refused.contains(each));
-        return setup.nowNs() - refusedAtNs >= longestBackOffNs && !isOnTrial ? accepted + 1 : accepted;
+        boolean isOnTrial = owned.stream().anyMatch(each -> failures.containsKey(each) && !refused.contains(each));
+        return context.nowNs() - refusedAtNs >= longestBackOffNs && !isOnTrial ? accepted + 1 : accepted;
     }
 
     public synchronized List<PartitionProblem> problems() {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.partition.Partitions;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
@@ -52,7 +51,7 @@ public class ElectedMemberLeaseTest {
     }
 
     private static Map<String, String> read(StateStore state) {
-        Partitions.Stores stores = new Partitions.Stores(MemoryStores.lease(), state);
+        LeaseSettings settings = LeaseSettings.builder("feeds-0").build();
         MemberLease.Listener listener = new MemberLease.Listener() {
             @Override
             public void changed() {}
@@ -60,8 +59,7 @@ public class ElectedMemberLeaseTest {
             @Override
             public void ends(MemberTerm term) {}
         };
-        return new ElectedMemberLease(0, LeaseSettings.builder("feeds-0").build(), stores, lease -> {}, listener)
-                .readState();
+        return new ElectedMemberLease(0, settings, MemoryStores.lease(), state, lease -> {}, listener).readState();
     }
 
     @Test

@@ -1,13 +1,14 @@
 package io.leasehold.internal.partition.member;
 
 import io.leasehold.internal.RunningCalls;
-import io.leasehold.partition.Partitions;
 import io.leasehold.state.Transactions;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The settings and callbacks of the partitions, fixed from a start to the close.
+ * The settings, clock and workers that all parts share, fixed from a start to the close.
  *
  * @param isHint whether other instances may have another count; such partitions have no checkpoints
  * @param wantsRecords whether this instance agrees to the switch to partition records
@@ -16,7 +17,7 @@ import java.util.function.LongSupplier;
  * @param clock monotonic, in nanoseconds
  * @param requestPoll must not block
  */
-public record Setup(
+public record PartitionContext(
         String name,
         int count,
         boolean isHint,
@@ -24,12 +25,14 @@ public record Setup(
         long intervalNs,
         long ttlNs,
         RunningCalls calls,
-        Partitions.Handler handler,
         Transactions transactions,
         Executor workers,
         LongSupplier clock,
         Runnable requestPoll) {
-    static final int POLLS_PER_INTERVAL = 5;
+    /** All parts log under the name of the public class, so that users set one level. */
+    public static final Logger LOG = LoggerFactory.getLogger("io.leasehold.partition.Partitions");
+
+    private static final int POLLS_PER_INTERVAL = 5;
 
     public long nowNs() {
         return clock.getAsLong();
