@@ -17,10 +17,16 @@ import java.util.stream.Stream;
  * written again. Used by the polling thread.
  */
 public final class RecordVerifier {
+    private static final String RESTORE_FAILED = "{}: a partition record is missing, and restoring the records has"
+            + " failed; retrying. Its checkpoints are lost if the work stops first. Check the store";
+
     private final PartitionContext context;
     private final AtomicBoolean running = new AtomicBoolean();
     private long verifiedAtNs;
     private int next;
+
+    /** Negative unless a restore has failed within the last pass over all records. Used by the running check. */
+    private long checksUntilWarning;
 
     public RecordVerifier(PartitionContext context) {
         this.context = context;
@@ -47,9 +53,10 @@ public final class RecordVerifier {
 
     private void verify(List<OwnedPartition> samples, List<OwnedPartition> open) {
         running.set(true);
+        checksUntilWarning--;
         try {
             if (samples.stream().anyMatch(RecordVerifier::isMissing)) {
-                open.forEach(RecordVerifier::rewrite);
+                open.forEach(partition -> rewrite(partition, open.size()));
             }
         } catch (Exception e) {
             LOG.debug("{}: the partition records can't be verified", context.name(), e);
@@ -69,11 +76,17 @@ public final class RecordVerifier {
     }
 
     /** A write restores a deleted record. It stops the work if the record has another epoch, or was changed by hand. */
-    private static void rewrite(OwnedPartition partition) {
+    private void rewrite(OwnedPartition partition, int records) {
         try {
             partition.state().commitAlone(Map.of(), Set.of());
         } catch (Exception e) {
-            LOG.debug("{}: the record can't be written again", partition, e);
+            LOG.debug("{}: the record can't be rewritten", partition, e);
+            if (!partition.isEnding()) {
+                if (checksUntilWarning < 0) {
+                    LOG.warn(RESTORE_FAILED, partition, e);
+                }
+                checksUntilWarning = records;
+            }
         }
     }
 }
