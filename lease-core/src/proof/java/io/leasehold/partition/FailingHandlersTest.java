@@ -124,7 +124,7 @@ class FailingHandlersTest {
     }
 
     private void awaitReport(RunningInstance instance) {
-        Pattern line = Pattern.compile("partitions? [\\d, ]*\\b" + hung.get() + "\\b[\\d, ]*: The end of the work");
+        Pattern line = Pattern.compile("partitions? [\\d, ]*\\b" + hung.get() + "\\b[\\d, ]*: Stopping the work");
         await().untilAsserted(() -> {
             assertThat(instance.partitions().problems()).singleElement().satisfies(problem -> {
                 assertThat(problem.partition()).isEqualTo(hung.get());

@@ -75,7 +75,7 @@ final class PartitionLog {
             problems.put(kind, ofKind.stream().map(PartitionProblem::partition).collect(Collectors.toSet()));
         }
         if (hadProblems && now.isEmpty()) {
-            LOG.info("{}: no partition has a problem here any more", context.name());
+            LOG.info("{}: all partition problems on this instance are resolved", context.name());
         }
     }
 
@@ -97,8 +97,8 @@ final class PartitionLog {
         for (int member : now.unsupported()) {
             if (!overview.unsupported().contains(member)) {
                 LOG.warn(
-                        "{}: the holder of the lease {}-{} doesn't work on its partitions. If it is of a release without"
-                                + " partition records, stop it or upgrade it",
+                        "{}: the holder of the lease {}-{} doesn't work on its partitions. If it runs an older release"
+                                + " that doesn't support partition records, stop or upgrade it",
                         context.name(),
                         context.name(),
                         member);

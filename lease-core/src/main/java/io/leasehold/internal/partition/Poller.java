@@ -116,7 +116,7 @@ public final class Poller {
         String description = cause instanceof RuntimeException ? String.valueOf(cause.getMessage()) : cause.toString();
         if (causes.shouldLog(description)) {
             LOG.warn(
-                    "{}: can't share the partitions with the other instances; going on as before, and retrying. {}",
+                    "{}: can't share the partitions with the other instances, so rebalancing is paused; retrying. {}",
                     context.name(),
                     description);
         }

@@ -157,7 +157,7 @@ class LostDataTest {
         world.rounds(ENOUGH);
 
         assertThat(instance.held()).isEmpty();
-        assertThatThrownBy(instance.rebalancer::poll).hasMessageContaining("can't be understood");
+        assertThatThrownBy(instance.rebalancer::poll).hasMessageContaining("can't be parsed");
     }
 
     @Test

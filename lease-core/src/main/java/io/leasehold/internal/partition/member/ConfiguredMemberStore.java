@@ -209,7 +209,7 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
         StateStore state = first().state();
         return state.partition(partition)
                 .orElseThrow(() -> new StateStoreException("The checkpoints are in partition records, but the store at "
-                        + state.location() + " offers none. Configure the store as on the other instances."));
+                        + state.location() + " doesn't support them. Configure it as on the other instances."));
     }
 
     private static StateStoreException failure(LeaseStoreException cause) {

@@ -139,13 +139,13 @@ public final class MemberLeases {
         } catch (Exception e) {
             if (!spareFails) {
                 LOG.warn(
-                        "{}: the lease {}-{} can't be read, so no further instance can join; retrying. The instances that"
-                                + " take part aren't affected. {}",
+                        "{}: the lease {}-{} can't be read, so no further instance can join; retrying. The running"
+                                + " instances aren't affected. {}",
                         context.name(),
                         context.name(),
                         used,
                         e.getMessage());
-                LOG.debug("{}: the cause", context.name(), e);
+                LOG.debug("{}: the spare member lease can't be read", context.name(), e);
             }
             spareFails = true;
         }

@@ -104,7 +104,7 @@ public record MemberState(
                     entries);
         } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
             throw new StateStoreException(
-                    "The state of a member lease can't be understood. If a newer release has written it, upgrade this"
+                    "The state of a member lease can't be parsed. If a newer release has written it, upgrade this"
                             + " instance. Otherwise restore the state from a backup.",
                     e);
         }

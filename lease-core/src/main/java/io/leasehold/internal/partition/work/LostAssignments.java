@@ -81,8 +81,8 @@ public final class LostAssignments {
                 .map(partition -> new PartitionProblem(
                         partition,
                         Kind.ASSIGNMENT_LOST,
-                        "The state of a member lease was deleted or set back. The work begins after a ttl, unless another"
-                                + " instance still has the partition."))
+                        "The state of a member lease was deleted or set back. The work waits for one ttl, because"
+                                + " another instance may still be working on the partition."))
                 .toList();
     }
 }

@@ -294,10 +294,10 @@ public final class OwnedPartition {
         }
         boolean overdue = inStageNs() >= context.calls().limit().toNanos();
         if (overdue && (is(Stage.OPENING) || is(Stage.BEGINNING))) {
-            return hangs(Kind.BEGIN_HANGS, "The start of the work", "");
+            return hangs(Kind.BEGIN_HANGS, "Starting the work", "");
         }
         if (overdue && is(Stage.ENDING)) {
-            return hangs(Kind.END_HANGS, "The end of the work", " The partition can't move until it has.");
+            return hangs(Kind.END_HANGS, "Stopping the work", " Until it finishes, the partition can't move.");
         }
         String failure = endFailure;
         return failure == null
@@ -310,7 +310,7 @@ public final class OwnedPartition {
                 number,
                 kind,
                 call + " hasn't finished within " + context.calls().limit() + "." + consequence
-                        + " The log shows where it waits.");
+                        + " The log has the stack trace of the blocked thread.");
     }
 
     @Override

@@ -73,8 +73,8 @@ public record PartitionRecord(StateStore store, TransactionalState state) {
         }
         if (hasToExist && head.epoch() < owned.assignment().opened()) {
             LOG.warn(
-                    "{}: its record is back at epoch {}, though epoch {} had opened it. The work resumes from these"
-                            + " older checkpoints",
+                    "{}: its record was rolled back to epoch {} from epoch {}. The work resumes from these older"
+                            + " checkpoints, so some of it may be repeated",
                     owned,
                     head.epoch(),
                     owned.assignment().opened());

@@ -185,7 +185,7 @@ public final class PartitionRunner {
     private void startFailed(OwnedPartition partition, Throwable cause) {
         try {
             if (partition.isEnding()) {
-                LOG.debug("{}: the work was stopped while it began", partition, cause);
+                LOG.debug("{}: the work was stopped during its start", partition, cause);
             } else if (cause instanceof PartitionRecord.AheadException ahead) {
                 lostAssignments.recordIsAhead(partition, ahead.epoch);
             } else {
@@ -269,7 +269,7 @@ public final class PartitionRunner {
     private void endsSlowly(MemberTerm term, List<OwnedPartition> left) {
         // Work that hangs must not keep this instance from the member lease for good.
         if (!term.isHeld()) {
-            throw new IllegalStateException("The term is over, but this work hasn't stopped: " + left);
+            throw new IllegalStateException("The member lease is lost, but this work is still running: " + left);
         }
         if (slowEnds.add(term)) {
             context.requestPoll().run();

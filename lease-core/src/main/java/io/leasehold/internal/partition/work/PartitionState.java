@@ -136,7 +136,7 @@ public final class PartitionState extends TransactionalState {
 
     private void enter() {
         if (!commits.tryBegin()) {
-            throw new NotHolderException(partition + ": cannot commit, its work has stopped");
+            throw new NotHolderException(partition + ": cannot commit, because its work has stopped");
         }
     }
 
