@@ -78,7 +78,7 @@ public final class PartitionWiring {
         this.calls = new RunningCalls(settings.name(), () -> scheduler.clock().nanoTime());
     }
 
-    /** @param partitions a {@code Partitions} */
+    /** Takes a {@code Partitions} as an {@code Object}, so that this class doesn't depend on it. */
     public static PartitionWiring of(Object partitions) {
         return ACCESSOR.get(partitions);
     }
