@@ -174,7 +174,7 @@ public final class Rebalancer implements MemberLease.Listener {
                 || (newest.number() == partition.epoch()
                         && newest.member() != partition.term().member());
         if (overtaken && !partition.isEnding()) {
-            LOG.warn("{}: another instance has a newer assignment of this partition, so the work stops here", partition);
+            LOG.warn("{}: another instance has a newer assignment, so the work stops on this instance", partition);
             partition.stop();
         }
     }
@@ -192,7 +192,7 @@ public final class Rebalancer implements MemberLease.Listener {
         int other = context.isHint() ? 0 : poll.view().otherCount(poll.own());
         if (other != 0) {
             poll.errors.add(new IllegalStateException("Another instance is configured with " + other
-                    + " partitions, and this one with " + context.count() + ". This instance starts no further partitions"
+                    + " partitions, and this one with " + context.count() + ". This instance starts no more partitions"
                     + " until the other one has stopped and been taken over. Use the same number on all instances."));
         }
         return other == 0;
