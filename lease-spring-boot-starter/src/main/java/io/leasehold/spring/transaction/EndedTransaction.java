@@ -5,6 +5,7 @@ import io.leasehold.state.StateStoreException;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
@@ -16,32 +17,46 @@ import org.springframework.util.ReflectionUtils;
 /**
  * The rules for a checkpoint in a callback that follows a commit or a rollback. Spring lets such a callback use the ended
  * transaction, but doesn't commit it again. Its rows are stored later, when the connection is reset, or never.
+ *
+ * <p>Two checks rely on internals of Spring. If they find something unknown, they warn instead of refusing: most callbacks
+ * write no rows that could be lost, and a refusal would fail them all.
  */
 final class EndedTransaction {
 
+    private static final String CALLBACKS = TransactionSynchronizationUtils.class.getName();
     private static final Set<String> SCOPES =
             Set.of(TransactionAspectSupport.class.getName(), TransactionTemplate.class.getName());
+    private static final String REMEDY =
+            " Write the rows and the checkpoint in a new transaction: @Transactional(propagation = Propagation.REQUIRES_NEW)";
+    private static final String UNCHECKED = "A callback writes a checkpoint after its transaction has ended."
+            + " The checkpoint is stored even if the callback's rows are lost, because {}." + REMEDY;
 
     private EndedTransaction() {}
 
     /** Refuses a checkpoint in a transactional method that has joined the ended transaction. */
-    static void requireNotJoined(CurrentTransaction ended) {
-        if (ThreadTransaction.isActive() && (!ended.isRegistered() || isInScopeOfAfterCommit())) {
+    static void requireNotJoined(CurrentTransaction ended, Fencing fencing) {
+        if (ThreadTransaction.isActive() && (!ended.isRegistered() || isInScopeOfAfterCommit(fencing))) {
             throw refusal();
         }
     }
 
     /** A scope that joins during {@code afterCompletion} gets new synchronizations. During {@code afterCommit}, it leaves no trace. */
-    private static boolean isInScopeOfAfterCommit() {
-        return StackWalker.getInstance()
+    private static boolean isInScopeOfAfterCommit(Fencing fencing) {
+        List<String> callers = StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
-                        .takeWhile(name -> !name.equals(TransactionSynchronizationUtils.class.getName()))
-                        .anyMatch(SCOPES::contains));
+                        .filter(name -> name.startsWith("org.springframework.transaction."))
+                        .toList());
+        boolean isInScope =
+                callers.stream().takeWhile(name -> !name.equals(CALLBACKS)).anyMatch(SCOPES::contains);
+        if (!isInScope && callers.indexOf(CALLBACKS) != 0) {
+            fencing.warnOnce(UNCHECKED, "the starter doesn't recognize the Spring classes that run the callback");
+        }
+        return isInScope;
     }
 
     /** Stores what the callback has written so far, as auto-commit would have. The checkpoint then follows its rows. */
-    static void commitLateRows(CurrentTransaction ended) {
-        if (ended.isOutcomeUnknown() || (ended.isOrm() && hasUnflushedEntities(ended))) {
+    static void commitLateRows(CurrentTransaction ended, Fencing fencing) {
+        if (ended.isOutcomeUnknown() || (ended.isOrm() && hasUnflushedEntities(ended, fencing))) {
             throw refusal();
         }
         if (ThreadTransaction.HAS_JDBC
@@ -52,9 +67,13 @@ final class EndedTransaction {
     }
 
     /** Only Hibernate's session can tell. Neither it nor JPA is a dependency. */
-    private static boolean hasUnflushedEntities(CurrentTransaction ended) {
+    private static boolean hasUnflushedEntities(CurrentTransaction ended, Fencing fencing) {
         Object entities = call(call(ended.transaction(), "getEntityManagerHolder"), "getEntityManager");
-        return Boolean.TRUE.equals(call(entities, "isDirty"));
+        if (call(entities, "isDirty") instanceof Boolean isDirty) {
+            return isDirty;
+        }
+        fencing.warnOnce(UNCHECKED, "the starter can't ask this JPA provider or transaction manager for unsaved entities");
+        return false;
     }
 
     private static @Nullable Object call(@Nullable Object target, String getter) {
@@ -73,13 +92,13 @@ final class EndedTransaction {
             }
         } catch (SQLException e) {
             throw new StateStoreException(
-                    "The checkpoint wasn't written, because the statements before it can't be committed", e);
+                    "The checkpoint wasn't written, because the callback's earlier SQL statements can't be committed", e);
         }
     }
 
     private static IllegalStateException refusal() {
-        return new IllegalStateException("A checkpoint can't be part of a transaction that has ended, as it has in a"
-                + " @TransactionalEventListener or an afterCommit callback. Nothing was written to the state. Write the rows"
-                + " and the checkpoint in a new transaction: @Transactional(propagation = Propagation.REQUIRES_NEW)");
+        return new IllegalStateException("A checkpoint can't be part of a transaction that has ended. A"
+                + " @TransactionalEventListener or an afterCommit callback runs after that end. The checkpoint wasn't written."
+                + REMEDY);
     }
 }

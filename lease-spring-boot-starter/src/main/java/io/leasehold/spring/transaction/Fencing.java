@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -27,8 +26,7 @@ final class Fencing implements FencingStatus {
 
     private final boolean tagging;
     private final Verdict verdict = new Verdict();
-    private final Set<NotFenced> warned = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean warnedOfTag = new AtomicBoolean();
+    private final Set<Object> warned = ConcurrentHashMap.newKeySet();
 
     /** @param tagging whether transactions are tagged, so that a successor can abort them */
     Fencing(ObjectProvider<DataSource> dataSources, boolean tagging) {
@@ -93,10 +91,14 @@ final class Fencing implements FencingStatus {
     }
 
     void warnOfMissingTag(String cause) {
-        if (warnedOfTag.compareAndSet(false, true)) {
-            LOG.warn(
-                    "If this instance freezes, the next leader can't abort a transaction of it, and may have to wait for its locks: {}",
-                    cause);
+        warnOnce(
+                "If this instance freezes, the next leader can't abort its open transaction, and may have to wait for its locks: {}",
+                cause);
+    }
+
+    void warnOnce(String format, String cause) {
+        if (warned.add(format)) {
+            LOG.warn(format, cause);
         }
     }
 

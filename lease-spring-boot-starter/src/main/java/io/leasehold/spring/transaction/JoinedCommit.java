@@ -117,7 +117,7 @@ final class JoinedCommit {
                 }
             }
         } catch (RuntimeException | Error e) {
-            LOG.error("{}: a transaction has ended, and its checkpoint can't be written or confirmed", state, e);
+            LOG.error("{}: the checkpoint of a transaction that has ended couldn't be written or confirmed", state, e);
         }
     }
 
@@ -128,7 +128,7 @@ final class JoinedCommit {
         } else if (committed) {
             state.commitAfterTransaction(changes.entries(), changes.removals());
         } else if (transaction.isOutcomeUnknown()) {
-            LOG.warn("{}: a checkpoint isn't written, because its transaction isn't known to have committed", state);
+            LOG.warn("{}: a checkpoint isn't written, because it is unknown whether its transaction has committed", state);
         }
     }
 

@@ -21,8 +21,8 @@ enum NotFenced {
             "the transaction manager doesn't synchronize its transactions with the thread, so checkpoints are written at"
                     + " once. To write them after the commit, call setTransactionSynchronization(SYNCHRONIZATION_ON_ACTUAL_TRANSACTION)"),
     ENCLOSED(
-            "it runs within a transaction of another manager, which may have rows of the same work, so its checkpoint is written"
-                    + " with or after that one. Mark the outer transaction as readOnly, or end it first"),
+            "it runs within a transaction of another manager, which may write rows for the same work, so its checkpoint is written"
+                    + " only when the outer transaction commits. Mark the outer transaction as readOnly, or end it first"),
     UNKNOWN_MANAGER(
             "no transaction manager of the application context began the transaction. Declare the manager as a bean"),
     NO_MANAGER(

@@ -35,7 +35,7 @@ final class SpringTransactions implements Transactions {
 
     @Override
     public boolean join(TermState state, Map<String, String> entries, Set<String> removals) {
-        CurrentTransaction transaction = TransactionStack.forCheckpoint();
+        CurrentTransaction transaction = TransactionStack.forCheckpoint(fencing);
         boolean isOnlyFence = entries.isEmpty() && removals.isEmpty();
         if (transaction == null || (isOnlyFence && transaction.isSuspended())) {
             return false;

@@ -121,7 +121,7 @@ final class TransactionStack {
      *
      * @throws IllegalStateException if the checkpoint's rows may be in a transaction that has ended
      */
-    static @Nullable CurrentTransaction forCheckpoint() {
+    static @Nullable CurrentTransaction forCheckpoint(Fencing fencing) {
         Frame innermost = INNERMOST.get();
         if (innermost == null) {
             return current();
@@ -129,9 +129,9 @@ final class TransactionStack {
         for (Frame frame : frames().toList()) {
             if (frame.transaction.hasEnded() && frame.isBound()) {
                 if (frame.transaction == innermost.transaction) {
-                    EndedTransaction.requireNotJoined(frame.transaction);
+                    EndedTransaction.requireNotJoined(frame.transaction, fencing);
                 }
-                EndedTransaction.commitLateRows(frame.transaction);
+                EndedTransaction.commitLateRows(frame.transaction, fencing);
             }
         }
         CurrentTransaction current = current();

@@ -47,7 +47,7 @@ final class LeaseRedisAddress {
         if (nativeClient == null) {
             throw new LeaseConfigurationException(
                     "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory has not been started.",
-                    "Let it start with the context, which is what it does unless early startup is turned off.");
+                    "Remove the call of setEarlyStartup(false), so that the factory starts when its bean is created.");
         }
         RedisURI uri = uri();
         if (isDefault(uri)) {
@@ -77,7 +77,7 @@ final class LeaseRedisAddress {
         DirectFieldAccessor fields = new DirectFieldAccessor(client);
         if (!fields.isReadableProperty(URI_FIELD) || !(fields.getPropertyValue(URI_FIELD) instanceof RedisURI actual)) {
             LOG.warn(
-                    "The lease uses Redis at localhost:6379, and can't verify that the LettuceConnectionFactory connects there");
+                    "The lease uses Redis at localhost:6379. The starter can't verify that the LettuceConnectionFactory connects to the same address");
         } else if (!isDefault(actual)) {
             throw new LeaseConfigurationException(
                     "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory doesn't expose the address of its master."

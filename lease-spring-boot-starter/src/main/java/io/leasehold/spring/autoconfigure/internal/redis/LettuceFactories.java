@@ -35,7 +35,7 @@ public final class LettuceFactories {
         String nodes = "spring.data.redis.masterreplica.nodes";
         if (Binder.get(environment).bind(nodes, Bindable.listOf(String.class)).isBound()) {
             throw new LeaseConfigurationException(
-                    "The lease is kept in Redis, and " + nodes + " doesn't tell which node is the master.",
+                    "The lease is kept in Redis, and " + nodes + " doesn't say which node is the master.",
                     "Use sentinels, or set lease.redis.connection-factory to a factory that connects to the master.");
         }
     }
@@ -45,7 +45,7 @@ public final class LettuceFactories {
         if (factory == null) {
             throw new LeaseConfigurationException(
                     "There are several LettuceConnectionFactory beans, and none of them is primary.",
-                    "Name the one whose server keeps the lease in lease.redis.connection-factory.");
+                    "Set lease.redis.connection-factory to the name of the bean that the lease should use.");
         }
         return factory;
     }
@@ -55,7 +55,7 @@ public final class LettuceFactories {
             throw new LeaseConfigurationException(
                     "lease.redis.connection-factory is '" + name
                             + "', and there is no LettuceConnectionFactory bean of that name.",
-                    "Set it to the name of one, or leave it out where there is only one.");
+                    "Set it to the name of such a bean. If there is only one, you can remove the property.");
         }
         return beans.getBean(name, LettuceConnectionFactory.class);
     }

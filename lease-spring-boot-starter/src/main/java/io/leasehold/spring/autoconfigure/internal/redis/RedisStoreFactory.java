@@ -42,8 +42,8 @@ public final class RedisStoreFactory extends ServerStoreFactory {
 
         if (prefix.contains("{") || prefix.contains("}")) {
             throw new LeaseConfigurationException(
-                    "lease.redis.key-prefix is '" + prefix + "', and it must not have braces.",
-                    "Leave them out: the lease's name is put between braces after it.");
+                    "lease.redis.key-prefix is '" + prefix + "', but it must not contain braces.",
+                    "Remove the braces. The store puts braces around the lease's name, which follows the prefix.");
         }
         return stores.computeIfAbsent(
                 new RedisStores.Options(prefix, timeout(settings)),
