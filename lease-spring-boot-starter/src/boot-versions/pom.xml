@@ -105,7 +105,7 @@
     </plugins>
   </build>
   <profiles>
-    <!-- The other optional dependencies of the core and the starter. -->
+    <!-- The other optional dependencies of the core and the starter, and JPA, which the starter calls by reflection. -->
     <profile>
       <id>libraries</id>
       <dependencies>
@@ -146,6 +146,14 @@
           <groupId>io.awspring.cloud</groupId>
           <artifactId>spring-cloud-aws-sqs</artifactId>
           <version>${spring-cloud-aws.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-orm</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>org.hibernate.orm</groupId>
+          <artifactId>hibernate-core</artifactId>
         </dependency>
         <dependency>
           <groupId>org.postgresql</groupId>
