@@ -122,10 +122,7 @@ final class LeaseRedisAddress {
         RedisCredentialsProviderFactory credentials =
                 client.getRedisCredentialsProviderFactory().orElse(null);
         if (credentials != null) {
-            RedisCredentialsProvider provider = credentials.createCredentialsProvider(configuration);
-            if (provider != null) {
-                uri.setCredentialsProvider(provider);
-            }
+            setCredentials(uri, credentials.createCredentialsProvider(configuration));
         } else if (password.isPresent()) {
             uri.setCredentialsProvider(new StaticCredentialsProvider(user, password.get()));
         }
@@ -133,13 +130,14 @@ final class LeaseRedisAddress {
 
     private static void provide(
             RedisURI uri, RedisSentinelConfiguration sentinels, RedisCredentialsProviderFactory credentials) {
-        RedisCredentialsProvider provider = credentials.createCredentialsProvider(sentinels);
+        setCredentials(uri, credentials.createCredentialsProvider(sentinels));
+        RedisCredentialsProvider ofSentinels = credentials.createSentinelCredentialsProvider(sentinels);
+        uri.getSentinels().forEach(sentinel -> setCredentials(sentinel, ofSentinels));
+    }
+
+    private static void setCredentials(RedisURI uri, @Nullable RedisCredentialsProvider provider) {
         if (provider != null) {
             uri.setCredentialsProvider(provider);
-        }
-        RedisCredentialsProvider ofSentinels = credentials.createSentinelCredentialsProvider(sentinels);
-        if (ofSentinels != null) {
-            uri.getSentinels().forEach(sentinel -> sentinel.setCredentialsProvider(ofSentinels));
         }
     }
 }

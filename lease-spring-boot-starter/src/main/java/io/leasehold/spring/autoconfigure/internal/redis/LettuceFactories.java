@@ -24,10 +24,8 @@ public final class LettuceFactories {
         }
         requireMaster(environment);
         // An injected provider doesn't see a factory that isn't a default candidate.
-        return only(
-                factories.stream().findAny().isPresent()
-                        ? factories
-                        : beans.getBeanProvider(LettuceConnectionFactory.class));
+        boolean isInjected = factories.stream().findAny().isPresent();
+        return only(isInjected ? factories : beans.getBeanProvider(LettuceConnectionFactory.class));
     }
 
     /** Rejects a static list of master and replicas, for which Spring Boot's factory reports the address localhost. */
