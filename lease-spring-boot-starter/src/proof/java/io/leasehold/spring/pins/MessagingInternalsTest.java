@@ -20,6 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.amqp.rabbit.transaction.RabbitTransactionManager;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.integration.annotation.ServiceActivator;
+import org.springframework.integration.config.EnableIntegration;
+import org.springframework.integration.config.MessagingAnnotationBeanPostProcessor;
+import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.connection.JmsTransactionManager;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -91,6 +96,24 @@ class MessagingInternalsTest {
         assertThat(Listeners.class.getMethods())
                 .as("Adapt ListenerAnnotations")
                 .allMatch(method -> ListenerAnnotations.on(method).size() == 1);
+    }
+
+    @EnableIntegration
+    public static class Handler {
+        @ServiceActivator(inputChannel = "orders")
+        public void handle(String order) {}
+    }
+
+    @Test
+    void springIntegrationCreatesAnEndpointOnceIfItsCallbackRunsTwice() {
+        try (var context = new AnnotationConfigApplicationContext(Handler.class)) {
+            context.getBean(MessagingAnnotationBeanPostProcessor.class).afterSingletonsInstantiated();
+
+            assertThat(context.getBeanNamesForType(AbstractEndpoint.class))
+                    .as("Adapt HandlerTracer")
+                    .filteredOn(name -> name.contains(".handle."))
+                    .hasSize(1);
+        }
     }
 
     @Test

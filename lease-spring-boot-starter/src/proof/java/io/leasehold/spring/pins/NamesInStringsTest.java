@@ -21,6 +21,7 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+import org.springframework.integration.core.MessageSource;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -101,15 +102,18 @@ class NamesInStringsTest {
     }
 
     @Test
-    void theMethodThatSessionViewHidesExists() throws IOException {
-        assertThat(literals("get\\w+"))
-                .filteredOn(name -> name.file().equals("SessionView.java"))
-                .as("Adapt SessionView to this version of the MongoDB driver")
+    void theMethodsThatProxiesInterceptExist() throws IOException {
+        assertMethodsExist("SessionView.java", ClientSession.class);
+        assertMethodsExist("PubSubPoller.java", MessageSource.class);
+    }
+
+    private static void assertMethodsExist(String file, Class<?> proxied) throws IOException {
+        assertThat(literals("(?<=getName\\(\\)\\.equals\\(\")\\w+"))
+                .filteredOn(name -> name.file().equals(file))
+                .as("Adapt %s to the methods of %s", file, proxied)
                 .map(Name::text)
                 .isNotEmpty()
-                .isSubsetOf(Stream.of(ClientSession.class.getMethods())
-                        .map(Method::getName)
-                        .toList());
+                .isSubsetOf(Stream.of(proxied.getMethods()).map(Method::getName).toList());
     }
 
     @Test
