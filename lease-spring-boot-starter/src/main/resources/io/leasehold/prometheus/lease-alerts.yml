@@ -44,7 +44,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $value }} instances lead {{ $labels.name }} at the same time.'
-          look_at: The log line "joined the leader election at" of each instance. The place has to be the same.
+          look_at: The log line "joined the leader election at" of each instance. They have to name the same location.
           action: Stop all instances but one, and give all of them the same store. lease.store=none and H2 in memory aren't shared.
 
       - alert: LeaseRenewalsFail
@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: '{{ $value }} calls for {{ $labels.name }} on {{ $labels.instance }} neither finish nor commit.'
           look_at: The instance's log, which names each call and shows the stack of its thread.
-          action: Restart the instance, and give the blocking call a timeout. If the work only takes long, raise lease.stuck-after or the method's stuckAfter.
+          action: Restart the instance, and give the blocking call a timeout. If the work just needs more time, raise lease.stuck-after or the method's stuckAfter.
 
       # Epochs also count the terms of instances that ended before Prometheus saw them. An instance that has just started knows
       # no epoch yet, and one that can't read the lease knows an old one.
@@ -141,7 +141,7 @@ groups:
         annotations:
           summary: The work of {{ $labels.name }} on {{ $labels.instance }} did not stop when its leadership ended.
           look_at: The instance's log, which names the listeners, and a thread dump, which shows what they wait for.
-          action: Restart the instance. If the work only takes long, set a longer lease.step-down-timeout.
+          action: Restart the instance. If the work just needs more time, set a longer lease.step-down-timeout.
 
       # Begins only if several candidates ran for most of the last day, because a single one may be intended. Then it keeps
       # itself firing while a target of the job is down, or else for a week after the last standby.
@@ -190,7 +190,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Nobody works on some partitions of {{ $labels.name }}, or on any of them.
+          summary: Some or all partitions of {{ $labels.name }} have no instance that works on them.
           look_at: Whether instances are running. Their logs and their health say why they can't take the partitions.
           action: Start the application, or repair the lease's store. If the application was removed, silence the alert for a day.
 
