@@ -6,8 +6,8 @@ import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.internal.election.ListenerNotifier;
 import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
-import io.leasehold.partition.PartitionsAccess;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.time.Clock;
 import java.time.Duration;
@@ -91,7 +91,7 @@ public final class TestClock implements LeaseClock, BeanPostProcessor {
     /** Partitions keep the system's clock unless the test calls this. */
     public void drive(Partitions partitions) {
         partitions.prepareLeases(this::drive);
-        PartitionsAccess.runOn(partitions, threads);
+        PartitionWiring.of(partitions).runOn(threads);
     }
 
     /** Moves the clock, and makes each lease take a step. */
