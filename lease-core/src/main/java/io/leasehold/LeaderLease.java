@@ -136,8 +136,8 @@ public final class LeaderLease implements AutoCloseable {
      */
     public synchronized void disableCrashDetection() {
         if (isStarted()) {
-            throw new IllegalStateException("Lease " + settings.name()
-                    + " has already started; disable crash detection before start()");
+            throw new IllegalStateException(
+                    "Lease " + settings.name() + " has already started; disable crash detection before start()");
         }
         crashDetectors.disable();
     }
@@ -345,8 +345,8 @@ public final class LeaderLease implements AutoCloseable {
 
     private void requireNotStarted(String what) {
         if (isStarted()) {
-            throw new IllegalStateException("Lease " + settings.name() + " has already started; add " + what
-                    + " before start()");
+            throw new IllegalStateException(
+                    "Lease " + settings.name() + " has already started; add " + what + " before start()");
         }
     }
 

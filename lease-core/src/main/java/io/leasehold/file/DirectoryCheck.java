@@ -40,7 +40,8 @@ final class DirectoryCheck {
     static Path requireAbsolute(Path path) {
         if (!path.isAbsolute()) {
             throw new LeaseConfigurationException(
-                    path + " is a relative path. It resolves to " + path.toAbsolutePath().normalize()
+                    path + " is a relative path. It resolves to "
+                            + path.toAbsolutePath().normalize()
                             + " here, but differently for an instance with another working directory.",
                     "Use the absolute path of the directory that all instances share.",
                     null);

@@ -286,11 +286,7 @@ final class EpochDirectory {
         try {
             files.sync(parent);
         } catch (AccessDeniedException e) {
-            LOG.warn(
-                    "No permission to read and sync {}, so {} may not survive a power failure",
-                    parent,
-                    directory,
-                    e);
+            LOG.warn("No permission to read and sync {}, so {} may not survive a power failure", parent, directory, e);
         }
     }
 

@@ -125,9 +125,8 @@ public final class KubernetesStores implements Closeable {
     public static KubernetesStores of(KubernetesClient application, KubernetesStores.Options options) {
         String namespace = options.namespace() != null ? options.namespace() : application.getNamespace();
         if (namespace == null || namespace.isBlank()) {
-            throw new IllegalStateException(
-                    "The Kubernetes client of " + application.getMasterUrl()
-                            + " has no namespace, and none is available from a pod. Specify the lease's namespace");
+            throw new IllegalStateException("The Kubernetes client of " + application.getMasterUrl()
+                    + " has no namespace, and none is available from a pod. Specify the lease's namespace");
         }
         int timeout = Math.toIntExact(options.timeout().toMillis());
         Config original = application.getConfiguration();

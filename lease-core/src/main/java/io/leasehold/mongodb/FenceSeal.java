@@ -144,7 +144,8 @@ final class FenceSeal {
                             new UpdateManyModel<>(documents, combine(set(SEALED, true), inc(UPDATES, 1L))))));
         } catch (MongoCalls.Timeout e) {
             throw new MongoCalls.Failure("An open transaction of a former leader probably locks one of them until"
-                    + " transactionLifetimeLimitSeconds have passed. " + Objects.requireNonNullElse(
+                    + " transactionLifetimeLimitSeconds have passed. "
+                    + Objects.requireNonNullElse(
                             abortFailure, "A leader can abort it only if both log in as the same user.")
                     + " " + e.getMessage());
         }

@@ -170,7 +170,8 @@ final class MongoCalls {
 
     /** The exception and its causes, without the server's messages. */
     static String describeAll(Throwable thrown) {
-        String causes = Causes.of(thrown).stream().map(MongoCalls::describe).collect(Collectors.joining("; caused by "));
+        String causes =
+                Causes.of(thrown).stream().map(MongoCalls::describe).collect(Collectors.joining("; caused by "));
         return hasCode(thrown, NOT_WRITABLE_PRIMARY)
                 ? causes + ". If this lasts, name all members in the connection string, without directConnection=true"
                 : causes;

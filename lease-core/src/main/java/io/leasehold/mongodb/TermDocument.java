@@ -150,9 +150,8 @@ final class TermDocument {
 
     private void copy() {
         if (abandoned) {
-            throw new StateStoreException(
-                    "The state at " + location
-                            + " can't be written until the next term, because the outcome of a transaction is unknown");
+            throw new StateStoreException("The state at " + location
+                    + " can't be written until the next term, because the outcome of a transaction is unknown");
         }
         Map<String, String> newer = uncopied;
         if (newer != null) {

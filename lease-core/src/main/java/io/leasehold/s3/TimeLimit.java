@@ -93,8 +93,7 @@ final class TimeLimit {
 
     private Exceeded exceeded(Throwable cause, CountDownLatch ended) {
         Throwable known = lastFailure;
-        String message =
-                "no response within " + timeout.toMillis() + " ms from the server or the credentials provider";
+        String message = "no response within " + timeout.toMillis() + " ms from the server or the credentials provider";
         if (known != null) {
             message += ". The last error was: " + NetworkErrors.addTo(String.valueOf(known.getMessage()), known);
         }

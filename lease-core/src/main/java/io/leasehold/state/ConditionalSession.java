@@ -316,8 +316,8 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
     /** Whether the record is the result of the write, or of later writes that built on it. */
     private synchronized boolean isIn(@Nullable StateRecord found, StateRecord write) {
         if (found == null || found.epoch() != write.epoch()) {
-            throw new StateStoreException("The state at " + store.location()
-                    + " was replaced before the outcome of a transaction was known");
+            throw new StateStoreException(
+                    "The state at " + store.location() + " was replaced before the outcome of a transaction was known");
         }
         long at = found.sequence();
         for (Attempt attempt : attempts) {

@@ -46,7 +46,8 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
     }
 
     private Seen load() throws LeaseStoreException {
-        return remember(VersionedCalls.<@Nullable VersionedValue>run("read the lease at", location, () -> store.read(key)));
+        return remember(
+                VersionedCalls.<@Nullable VersionedValue>run("read the lease at", location, () -> store.read(key)));
     }
 
     private Seen remember(@Nullable VersionedValue value) throws LeaseStoreException {

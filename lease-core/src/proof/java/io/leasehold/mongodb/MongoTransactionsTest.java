@@ -215,7 +215,8 @@ class MongoTransactionsTest {
 
         assertThatThrownBy(() -> transaction.end(false)).isInstanceOf(StateStoreException.class);
 
-        assertThatThrownBy(() -> state.write(setting("other", "x"))).hasMessageContaining("can't be written until the next term");
+        assertThatThrownBy(() -> state.write(setting("other", "x")))
+                .hasMessageContaining("can't be written until the next term");
         assertThat(successor.open(2).entries()).isEqualTo(Map.of("offset", "1"));
     }
 

@@ -77,7 +77,8 @@ class RedisFormatTest {
         assertThatThrownBy(() -> new RedisStores.Options("{x}", Duration.ofSeconds(1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("braces");
-        assertThatThrownBy(() -> new RedisStores.Options("x", Duration.ZERO)).hasMessageContaining("timeout must be positive");
+        assertThatThrownBy(() -> new RedisStores.Options("x", Duration.ZERO))
+                .hasMessageContaining("timeout must be positive");
     }
 
     @Test

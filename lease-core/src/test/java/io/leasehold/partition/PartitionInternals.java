@@ -17,7 +17,7 @@ public final class PartitionInternals {
     private PartitionInternals() {}
 
     public static OwnedPartition owned(Partition partition) {
-        return (OwnedPartition) ReflectionSupport.tryToReadFieldValue(OWNED, partition)
-                .getOrThrow(IllegalStateException::new);
+        return (OwnedPartition)
+                ReflectionSupport.tryToReadFieldValue(OWNED, partition).getOrThrow(IllegalStateException::new);
     }
 }

@@ -1,13 +1,13 @@
 package io.leasehold.spring;
 
 import io.leasehold.Lease;
-import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.LeaderOnlyMarker;
 import io.leasehold.spring.internal.WorkNotifier;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyAdvice;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.spring.internal.leaderonly.LeaseResolver;
+import io.leasehold.spring.internal.work.LeaderContext;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +48,8 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
      * @param leases the leases of the application; not resolved before all singletons exist, or a method is called
      */
     public LeaderOnlyPostProcessor(ObjectProvider<LeaderLifecycle> leases) {
-        this.leases = new LeaseResolver(() -> leases.stream()
-                .map(lease -> lease.managed().work())
-                .toList());
+        this.leases = new LeaseResolver(
+                () -> leases.stream().map(lease -> lease.managed().work()).toList());
         // Before the post-processors of @Scheduled, @Async, @Retryable and @ConcurrencyLimit, which work on the proxy.
         setOrder(Ordered.LOWEST_PRECEDENCE - 2);
         setBeforeExistingAdvisors(true);

@@ -2,11 +2,11 @@ package io.leasehold.spring;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
-import io.leasehold.spring.internal.work.LeaderContext;
-import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.container.ListenerGuard;
 import io.leasehold.spring.internal.container.MessageGate;
+import io.leasehold.spring.internal.runtime.Waits;
+import io.leasehold.spring.internal.work.LeaderContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

@@ -60,10 +60,7 @@ final class StoreWatch {
             opened = store.watch(onChange);
         } catch (Throwable e) {
             if (!failed) {
-                LOG.warn(
-                        "Can't watch {} for changes yet; polling every renew interval instead",
-                        store.location(),
-                        e);
+                LOG.warn("Can't watch {} for changes yet; polling every renew interval instead", store.location(), e);
             }
         } finally {
             opened(opened);

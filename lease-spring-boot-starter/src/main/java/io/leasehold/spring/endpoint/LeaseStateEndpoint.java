@@ -237,8 +237,8 @@ final class LeaseStateEndpoint {
             Map<String, String> posted = new HashMap<>();
             context.getArguments().forEach((key, value) -> {
                 if (!(value instanceof String text)) {
-                    throw new InvalidEndpointRequestException("The entry " + key
-                            + " isn't a string", "Post only strings");
+                    throw new InvalidEndpointRequestException(
+                            "The entry " + key + " isn't a string", "Post only strings");
                 }
                 if (!SELECTORS.contains(key)) {
                     posted.put(SELECTORS.unescape(key), text);

@@ -1,8 +1,8 @@
 package io.leasehold.spring.endpoint;
 
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.internal.work.ProblemGroup;
 import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.work.ProblemGroup;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -62,18 +62,16 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
             if (first != null) {
                 graph.downstreamOf(first).stream()
                         .filter(FlowWarnings::changesThread)
-                        .forEach(
-                                channel -> warnings.add(
-                                        "Its messages change threads in " + channel + ". A hand-over doesn't wait for"
-                                                + " them, and can't return them to the source. Use a DirectChannel"));
+                        .forEach(channel -> warnings.add(
+                                "Its messages change threads in " + channel + ". A hand-over doesn't wait for"
+                                        + " them, and can't return them to the source. Use a DirectChannel"));
             } else if (endpoint instanceof EventDrivenConsumer consumer) {
                 graph.sourcesOf(consumer.getInputChannel()).stream()
                         .filter(source -> !following.contains(source))
-                        .forEach(
-                                source -> warnings.add(
-                                        "Its source '" + source + "' doesn't follow it, so a standby receives messages"
-                                                + " while this consumer is stopped. Add the source to"
-                                                + " lease.listeners"));
+                        .forEach(source -> warnings.add(
+                                "Its source '" + source + "' doesn't follow it, so a standby receives messages"
+                                        + " while this consumer is stopped. Add the source to"
+                                        + " lease.listeners"));
             }
         }
         warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));

@@ -27,8 +27,7 @@ final class StreamMeters {
                 "Time since the last event or keep-alive; NaN if the stream doesn't run here",
                 StreamStatus::silence);
         meters.counter("lease.stream.handled", "Events or batches that have committed", StreamStatus::handled);
-        meters.counter(
-                "lease.stream.reconnects", "Calls of read() that ended during a term", StreamStatus::reconnects);
+        meters.counter("lease.stream.reconnects", "Calls of read() that ended during a term", StreamStatus::reconnects);
         meters.counter("lease.stream.failures", "Calls of read() that failed", StreamStatus::failures);
         meters.counter(
                 "lease.stream.positions.forgotten",

@@ -1,8 +1,8 @@
 package io.leasehold.spring.redis;
 
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.listener.ListenerOwner;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;

@@ -9,9 +9,9 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.ScheduledTime;
-import io.leasehold.spring.internal.work.LeaseJobs;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.job.TestRuns;
+import io.leasehold.spring.internal.work.LeaseJobs;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;
@@ -248,8 +248,8 @@ public final class TestLease {
         for (long polls = 0; !condition.getAsBoolean(); polls++) {
             if (polls * POLL_INTERVAL_MS > TIMEOUT.toMillis()) {
                 LeaderLifecycle lifecycle = application.get();
-                throw new IllegalStateException("The application did not " + what + ": " + lifecycle.lease().status()
-                        + ", " + lifecycle.listeners());
+                throw new IllegalStateException("The application did not " + what + ": "
+                        + lifecycle.lease().status() + ", " + lifecycle.listeners());
             }
             try {
                 Thread.sleep(POLL_INTERVAL_MS);

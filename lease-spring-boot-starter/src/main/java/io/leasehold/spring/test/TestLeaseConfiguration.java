@@ -2,8 +2,8 @@ package io.leasehold.spring.test;
 
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.internal.work.PartitionWork;
 import io.leasehold.spring.internal.runtime.TestSlice;
+import io.leasehold.spring.internal.work.PartitionWork;
 import io.leasehold.state.Transactions;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;

@@ -72,7 +72,8 @@ final class EndedTransaction {
         if (call(entities, "isDirty") instanceof Boolean isDirty) {
             return isDirty;
         }
-        fencing.warnOnce(UNCHECKED, "the starter can't ask this JPA provider or transaction manager for unsaved entities");
+        fencing.warnOnce(
+                UNCHECKED, "the starter can't ask this JPA provider or transaction manager for unsaved entities");
         return false;
     }
 
@@ -92,7 +93,8 @@ final class EndedTransaction {
             }
         } catch (SQLException e) {
             throw new StateStoreException(
-                    "The checkpoint wasn't written, because the callback's earlier SQL statements can't be committed", e);
+                    "The checkpoint wasn't written, because the callback's earlier SQL statements can't be committed",
+                    e);
         }
     }
 

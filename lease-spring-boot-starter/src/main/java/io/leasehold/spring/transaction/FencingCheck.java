@@ -1,8 +1,8 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.BoundedCall;
-import io.leasehold.spring.internal.transaction.FencingFindings;
 import io.leasehold.spring.internal.runtime.TestSlice;
+import io.leasehold.spring.internal.transaction.FencingFindings;
 import io.leasehold.spring.transaction.Singletons.Named;
 import io.leasehold.state.StateStore;
 import java.time.Duration;

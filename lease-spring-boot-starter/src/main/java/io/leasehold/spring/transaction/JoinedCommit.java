@@ -128,7 +128,9 @@ final class JoinedCommit {
         } else if (committed) {
             state.commitAfterTransaction(changes.entries(), changes.removals());
         } else if (transaction.isOutcomeUnknown()) {
-            LOG.warn("{}: a checkpoint isn't written, because it is unknown whether its transaction has committed", state);
+            LOG.warn(
+                    "{}: a checkpoint isn't written, because it is unknown whether its transaction has committed",
+                    state);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
+import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
 import java.util.Map;
 import java.util.Set;

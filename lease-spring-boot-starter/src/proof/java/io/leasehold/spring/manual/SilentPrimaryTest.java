@@ -89,7 +89,8 @@ class SilentPrimaryTest {
 
             clock.advance(HANG);
             await().untilAsserted(() -> assertThat(log.getAll())
-                    .containsPattern("(?s)readOrders.* hasn't finished.*socketTimeout.*Stack trace of.*org.postgresql"));
+                    .containsPattern(
+                            "(?s)readOrders.* hasn't finished.*socketTimeout.*Stack trace of.*org.postgresql"));
             awaitRenewal(leader);
 
             assertThat(gauge(first, "lease.calls.hanging")).isOne();

@@ -43,7 +43,8 @@ import org.springframework.util.ClassUtils;
 class MessagingInternalsTest {
 
     private static List<String> constant(String type, String name) {
-        Object value = ReflectionTestUtils.getField(ClassUtils.resolveClassName("io.leasehold.spring." + type, null), name);
+        Object value =
+                ReflectionTestUtils.getField(ClassUtils.resolveClassName("io.leasehold.spring." + type, null), name);
         return ((Collection<?>) Objects.requireNonNull(value))
                 .stream().map(String.class::cast).toList();
     }
@@ -127,7 +128,8 @@ class MessagingInternalsTest {
                         new KafkaTransactionManager<>(producers),
                         new RabbitTransactionManager(mock(ConnectionFactory.class)),
                         new PulsarTransactionManager(mock())))
-                .map(manager -> Objects.requireNonNull(ReflectionTestUtils.<Object>invokeMethod(manager, "doGetTransaction"))
+                .map(manager -> Objects.requireNonNull(
+                                ReflectionTestUtils.<Object>invokeMethod(manager, "doGetTransaction"))
                         .getClass()
                         .getName())
                 .as("Adapt TransactionStack")

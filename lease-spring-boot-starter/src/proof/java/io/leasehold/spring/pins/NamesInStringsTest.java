@@ -36,8 +36,9 @@ class NamesInStringsTest {
     private static final Path ROOT = Path.of(System.getProperty("leasehold.root", ".."));
     private static final boolean BOOT_3 = SpringBootVersion.getVersion().startsWith("3.");
 
-    private static final Pattern ONLY_IN_BOOT_3 = Pattern.compile("org\\.springframework\\.(orm\\.hibernate5"
-            + "|boot\\.autoconfigure\\.(data|integration|jdbc|mongo)|boot\\.actuate\\.(health|autoconfigure\\.observation))\\..*");
+    private static final Pattern ONLY_IN_BOOT_3 = Pattern.compile(
+            "org\\.springframework\\.(orm\\.hibernate5"
+                    + "|boot\\.autoconfigure\\.(data|integration|jdbc|mongo)|boot\\.actuate\\.(health|autoconfigure\\.observation))\\..*");
 
     private record Name(String file, String text) {
         boolean isForThisBoot() {

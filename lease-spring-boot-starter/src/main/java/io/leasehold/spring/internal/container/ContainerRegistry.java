@@ -1,6 +1,5 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import java.util.List;
@@ -19,7 +18,8 @@ final class ContainerRegistry {
     private final ObjectProvider<ListenerSource> sources;
     private @Nullable List<ListenerSource> known;
 
-    ContainerRegistry(ApplicationContext context, LeaderOnlyRegistry leaderOnly, ObjectProvider<ListenerSource> sources) {
+    ContainerRegistry(
+            ApplicationContext context, LeaderOnlyRegistry leaderOnly, ObjectProvider<ListenerSource> sources) {
         this.context = context;
         this.leaderOnly = leaderOnly;
         this.sources = sources;

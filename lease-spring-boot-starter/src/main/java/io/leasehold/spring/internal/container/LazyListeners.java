@@ -1,9 +1,9 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.listener.ListenerNames;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
 import io.leasehold.spring.internal.leaderonly.ListenerAnnotations;
+import io.leasehold.spring.internal.listener.ListenerNames;
 import java.lang.reflect.AnnotatedElement;
 import java.util.List;
 import java.util.function.Supplier;

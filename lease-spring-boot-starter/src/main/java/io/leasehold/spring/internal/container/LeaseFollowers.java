@@ -1,13 +1,13 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.ListenerSource;
-import io.leasehold.spring.internal.runtime.Candidacy;
-import io.leasehold.spring.internal.runtime.LeaseRuntime;
-import io.leasehold.spring.internal.listener.NamedListeners;
-import io.leasehold.spring.internal.listener.Refusals;
-import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
+import io.leasehold.spring.internal.listener.NamedListeners;
+import io.leasehold.spring.internal.listener.Refusals;
+import io.leasehold.spring.internal.runtime.Candidacy;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;

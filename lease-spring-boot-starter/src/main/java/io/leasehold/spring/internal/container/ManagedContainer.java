@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.stream.StreamLifecycle;
+import io.leasehold.spring.internal.work.FailureStreak;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;

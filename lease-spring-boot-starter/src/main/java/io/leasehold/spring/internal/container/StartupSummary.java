@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
+import io.leasehold.spring.internal.runtime.Candidacy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

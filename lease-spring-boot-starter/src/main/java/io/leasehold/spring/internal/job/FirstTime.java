@@ -52,7 +52,8 @@ final class FirstTime {
         }
         jobs.names().stream().map(RecordEntry::keyOf).forEach(entries::remove);
         if (hasCompletedIn(entries)) {
-            history.missed(term, time, "A removed job with the same schedule ran then, and may have been renamed to this one");
+            history.missed(
+                    term, time, "A removed job with the same schedule ran then, and may have been renamed to this one");
             return null;
         }
         return time;

@@ -95,7 +95,12 @@ final class JobScheduler implements TaskScheduler {
         }
         return add(method, task, clock -> schedule, parts -> {
             IntervalJob job = new IntervalJob(
-                    parts.history(), parts.task(), schedule, delegate, parts.clock(), parts.lease().admission()::isOpen);
+                    parts.history(),
+                    parts.task(),
+                    schedule,
+                    delegate,
+                    parts.clock(),
+                    parts.lease().admission()::isOpen);
             job.schedule(scheduler);
             return job;
         });

@@ -2,8 +2,8 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
-import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.job.JobConfigurer;
+import io.leasehold.spring.internal.runtime.Candidacy;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;

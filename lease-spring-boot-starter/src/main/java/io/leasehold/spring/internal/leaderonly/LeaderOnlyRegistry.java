@@ -2,10 +2,10 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.internal.Accessor;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.listener.AsyncListeners;
-import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
 import io.leasehold.spring.internal.leaderonly.MessageSources.Follower;
+import io.leasehold.spring.internal.listener.AsyncListeners;
+import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.work.LeaseWork;
 import java.util.List;
 import java.util.Map;

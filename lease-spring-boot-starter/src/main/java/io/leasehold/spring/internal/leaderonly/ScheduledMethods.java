@@ -1,9 +1,9 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.job.JobMethod;
+import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.work.LeaseWork;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;

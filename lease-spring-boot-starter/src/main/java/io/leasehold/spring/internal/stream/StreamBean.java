@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.spring.LeaderStream;
-import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.work.FailureStreak;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;

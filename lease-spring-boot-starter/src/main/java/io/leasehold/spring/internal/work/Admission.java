@@ -6,7 +6,6 @@ import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
-import io.leasehold.spring.internal.runtime.Waits;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -63,7 +62,8 @@ public final class Admission {
     private volatile @Nullable TermWork work;
 
     /** @param handlesMessages whether a container of the lease is handling a message */
-    public Admission(String leaseName, BooleanSupplier handlesMessages, TermPreparation preparation, LeaseRuntime runtime) {
+    public Admission(
+            String leaseName, BooleanSupplier handlesMessages, TermPreparation preparation, LeaseRuntime runtime) {
         this.leaseName = leaseName;
         this.handlesMessages = handlesMessages;
         this.runtime = runtime;

@@ -5,7 +5,6 @@ import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
-import io.leasehold.spring.internal.runtime.Waits;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;

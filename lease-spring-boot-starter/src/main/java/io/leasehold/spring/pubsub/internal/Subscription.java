@@ -148,8 +148,7 @@ public final class Subscription {
         Subscriber current = subscriber;
         return current != null && current.state() == State.FAILED
                 ? "the subscription " + current.getSubscriptionNameString() + " has ended: "
-                        + Causes.root(current.failureCause())
-                                .getMessage()
+                        + Causes.root(current.failureCause()).getMessage()
                 : null;
     }
 

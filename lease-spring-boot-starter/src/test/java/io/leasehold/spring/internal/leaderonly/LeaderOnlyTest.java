@@ -224,7 +224,8 @@ class LeaderOnlyTest {
         assertRefused(Initializing.class, "creates or destroys the bean");
         assertRefused(Closing.class, "creates or destroys the bean");
         runner().withBean(Work.class, Work::new, definition -> definition.setInitMethodName("run"))
-                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("creates or destroys the bean"));
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("creates or destroys the bean"));
     }
 
     @Test

@@ -21,10 +21,9 @@ public final class PoolSizeWarning {
                                 .values())
                 .getDataSourcePoolMetadata(dataSource);
         if (pool != null && Objects.equals(pool.getMax(), 1)) {
-            LOG.warn(
-                    "The lease's connection pool has a maximum size of 1, and the lease keeps that connection. The"
-                            + " application gets no connection from this pool, and the lease can't replace its"
-                            + " connection. Set the size to 2 or more (spring.datasource.hikari.maximum-pool-size)");
+            LOG.warn("The lease's connection pool has a maximum size of 1, and the lease keeps that connection. The"
+                    + " application gets no connection from this pool, and the lease can't replace its"
+                    + " connection. Set the size to 2 or more (spring.datasource.hikari.maximum-pool-size)");
         }
     }
 }
