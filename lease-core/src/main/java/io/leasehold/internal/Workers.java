@@ -44,16 +44,16 @@ public final class Workers {
                 running = round.getAsBoolean();
                 logged = false;
             } catch (Throwable e) {
-                logged = logged || tryLog(e);
+                logged = logged || tryLog(LOG, "A background task of Leasehold failed; retrying", e);
                 LockSupport.parkNanos(round, RETRY_PAUSE_NS);
             }
         }
     }
 
-    /** Returns false if logging fails too, as it does on a full heap. */
-    private static boolean tryLog(Throwable failure) {
+    /** Logs an error, and never throws. Returns false if logging fails too, as it does on a full heap. */
+    public static boolean tryLog(Logger log, String message, Throwable failure) {
         try {
-            LOG.error("A background task of Leasehold failed; retrying", failure);
+            log.error(message, failure);
             return true;
         } catch (Throwable unlogged) {
             return false;

@@ -8,6 +8,7 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.LeaseClock.Moment;
+import io.leasehold.internal.Workers;
 import io.leasehold.internal.crash.CrashDetectors;
 import io.leasehold.internal.crash.CrashMonitor;
 import io.leasehold.internal.state.FencedState;
@@ -255,7 +256,7 @@ public final class Election {
         try {
             reconcile();
         } catch (Throwable e) {
-            Failures.log(LOG, "Listener notification failed; retrying", e);
+            Workers.tryLog(LOG, "Listener notification failed; retrying", e);
         }
     }
 
