@@ -227,8 +227,8 @@ public final class FileStateStore implements StateStore {
         return new WrongDirectoryException(
                 "The state at " + directory.path() + " is not the one that was used before: the id in its marker is "
                         + (found == null ? "missing" : found) + ", but should be " + expected,
-                "The directory may have been emptied or unmounted, or may belong to another lease. If it is the right"
-                        + " one, confirm that by writing " + directory.example(expected) + " into "
+                "If the directory is missing or unmounted, restore it. If you are sure that it is the right one and"
+                        + " only its id is wrong, confirm that by writing " + directory.example(expected) + " into "
                         + directory.path().resolve(EpochDirectory.MARKER) + ".",
                 null);
     }

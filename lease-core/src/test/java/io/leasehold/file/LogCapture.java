@@ -30,8 +30,12 @@ public final class LogCapture implements AutoCloseable {
 
     /** The messages at WARN so far. */
     public List<String> warnings() {
+        return messages(Level.WARN);
+    }
+
+    public List<String> messages(Level level) {
         return List.copyOf(appender.list).stream()
-                .filter(event -> event.getLevel().equals(Level.WARN))
+                .filter(event -> event.getLevel().equals(level))
                 .map(ILoggingEvent::getFormattedMessage)
                 .toList();
     }

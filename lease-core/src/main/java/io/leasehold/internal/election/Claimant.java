@@ -277,6 +277,9 @@ final class Claimant {
         if (before.released()) {
             return ", after " + before.holder() + " released the lease";
         }
+        if (before.holder().equals(candidate.holder())) {
+            return ", after its own term has expired";
+        }
         if (crashes.holderHasCrashed(claim.predecessor())) {
             return ", after " + before.holder() + ", whose process has ended";
         }

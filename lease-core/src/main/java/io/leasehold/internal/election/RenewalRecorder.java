@@ -115,7 +115,7 @@ final class RenewalRecorder {
     void failed(Exception cause) {
         note(Outcome.FAILED, cause);
         count(RenewOutcome.FAILED);
-        warn("the outcome of a renewal is unknown", cause);
+        warn("a renewal has failed, and counts as unverified", cause);
     }
 
     /** A refusal is a definite answer, so it counts only if the leader wrote without having read its record. */
@@ -152,15 +152,19 @@ final class RenewalRecorder {
             LOG.debug("Lease {}: epoch {}: {}", term.leaseName(), term.epoch(), what, cause);
             return;
         }
+        boolean isEnding = term.isSurrendering();
+        // The work has to stop a drain timeout before the deadline.
+        Duration left = term.remaining()
+                .minus(isEnding ? Duration.ZERO : term.settings().drainTimeout());
         LOG.warn(
                 "Lease {}: epoch {}: {}. "
-                        + (term.isSurrendering()
+                        + (isEnding
                                 ? "The term is already ending; its work has {} left to stop. {}"
-                                : "This instance steps down within {} unless a renewal succeeds. {}"),
+                                : "This instance steps down in {} unless a renewal succeeds. {}"),
                 term.leaseName(),
                 term.epoch(),
                 what,
-                LeaseClock.seconds(term.remaining().toNanos()),
+                LeaseClock.seconds(Math.max(0, left.toNanos())),
                 description);
         LOG.debug("Lease {}: stack trace of the failure", term.leaseName(), cause);
     }
