@@ -37,8 +37,8 @@ class S3ErrorsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "412, PreconditionFailed, again and again",
-        "404, NoSuchKey, again and again",
+        "412, PreconditionFailed, repeatedly refused",
+        "404, NoSuchKey, repeatedly refused",
         "404, NoSuchBucket, doesn't exist",
         "403, AccessDenied, permission"
     })
