@@ -86,7 +86,7 @@ class DeletedMemberLeasesTest {
             deployment.start(2);
 
             deployment.awaitBalance();
-            assertThat(log.warnings()).anyMatch(warning -> warning.contains("The work begins after a ttl"));
+            assertThat(log.warnings()).anyMatch(warning -> warning.contains("The work waits for one ttl"));
         }
     }
 
