@@ -44,16 +44,16 @@ public final class Workers {
                 running = round.getAsBoolean();
                 logged = false;
             } catch (Throwable e) {
-                logged = logged || tryLog(LOG, "A background task of Leasehold failed; retrying", e);
+                logged = logged || tryLog(e);
                 LockSupport.parkNanos(round, RETRY_PAUSE_NS);
             }
         }
     }
 
-    /** Logs an error, and never throws. Returns false if logging fails too, as it does on a full heap. */
-    public static boolean tryLog(Logger log, String message, Throwable failure) {
+    /** Returns false if logging fails too. On a full heap, even the first use of a string literal throws. */
+    private static boolean tryLog(Throwable failure) {
         try {
-            log.error(message, failure);
+            LOG.error("A background task of Leasehold failed; retrying", failure);
             return true;
         } catch (Throwable unlogged) {
             return false;

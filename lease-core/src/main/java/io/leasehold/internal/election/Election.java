@@ -8,7 +8,6 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.LeaseClock.Moment;
-import io.leasehold.internal.Workers;
 import io.leasehold.internal.crash.CrashDetectors;
 import io.leasehold.internal.crash.CrashMonitor;
 import io.leasehold.internal.state.FencedState;
@@ -256,7 +255,7 @@ public final class Election {
         try {
             reconcile();
         } catch (Throwable e) {
-            Workers.tryLog(LOG, "Listener notification failed; retrying", e);
+            Failures.log(LOG, "Listener notification failed; retrying", e);
         }
     }
 

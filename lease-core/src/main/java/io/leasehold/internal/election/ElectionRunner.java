@@ -3,7 +3,7 @@ package io.leasehold.internal.election;
 import io.leasehold.LeaseStatus;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.internal.LeaseClock;
-import io.leasehold.internal.Workers;
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.term.Term;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -127,7 +127,7 @@ public final class ElectionRunner {
             delayNs = Math.min(delayNs, election.tick());
             delayNs = Math.min(delayNs, hangs.warnIfDue());
         } catch (Throwable e) {
-            Workers.tryLog(LOG, "Can't check the term's deadline; retrying", e);
+            Failures.log(LOG, "Can't check the term's deadline; retrying", e);
             delayNs = Math.min(delayNs, retryNs);
         }
         startStepIfDue();
@@ -155,7 +155,7 @@ public final class ElectionRunner {
         } catch (Throwable e) {
             endStep(retryNs);
             if (!refused) {
-                Workers.tryLog(LOG, "Can't start a thread for the leader election; retrying", e);
+                Failures.log(LOG, "Can't start a thread for the leader election; retrying", e);
             }
             refused = true;
         }
@@ -166,7 +166,7 @@ public final class ElectionRunner {
         try {
             delayNs = stepOrFinish();
         } catch (Throwable e) {
-            Workers.tryLog(LOG, "A step of the leader election failed; retrying", e);
+            Failures.log(LOG, "A step of the leader election failed; retrying", e);
         } finally {
             endStep(delayNs);
         }

@@ -6,7 +6,7 @@ import io.leasehold.LeaseObserver.Observed;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.SurrenderReason;
-import io.leasehold.internal.Workers;
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.term.Term;
 import java.util.List;
 import java.util.Objects;
@@ -156,7 +156,7 @@ public final class ListenerNotifier {
                     start(current);
                 }
             } catch (VirtualMachineError e) {
-                Workers.tryLog(LOG, "A listener could not be notified of the term's end; retrying", e);
+                Failures.log(LOG, "A listener could not be notified of the term's end; retrying", e);
                 return;
             } finally {
                 endCall();

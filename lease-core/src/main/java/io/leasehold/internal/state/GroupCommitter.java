@@ -5,7 +5,7 @@ import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.NotHolderException;
-import io.leasehold.internal.Workers;
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Observers;
 import io.leasehold.internal.term.StateOwner;
 import io.leasehold.state.StateFenceException;
@@ -105,7 +105,7 @@ final class GroupCommitter {
             workers.execute(this::writeAll);
         } catch (Throwable e) {
             stopWriting();
-            Workers.tryLog(LOG, "Can't start a thread to write a lease's state; retrying", e);
+            Failures.log(LOG, "Can't start a thread to write a lease's state; retrying", e);
         }
     }
 

@@ -3,8 +3,9 @@ package io.leasehold.internal.telemetry;
 import io.leasehold.internal.NetworkErrors;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStoreException;
+import org.slf4j.Logger;
 
-/** Describes failures. */
+/** Describes and logs failures. */
 public final class Failures {
     private Failures() {}
 
@@ -17,5 +18,14 @@ public final class Failures {
     /** A store in another language can throw a checked exception that it doesn't declare. */
     public static RuntimeException unchecked(Exception failure) {
         return failure instanceof RuntimeException same ? same : new StateStoreException(describe(failure), failure);
+    }
+
+    /** Logs an error and never throws, even if the heap is full. */
+    public static void log(Logger log, String message, Throwable failure) {
+        try {
+            log.error(message, failure);
+        } catch (Throwable unlogged) {
+            // The caller retries, and a later failure is logged when memory is available.
+        }
     }
 }

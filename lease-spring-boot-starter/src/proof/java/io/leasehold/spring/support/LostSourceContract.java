@@ -105,8 +105,13 @@ public abstract class LostSourceContract {
         ListeningReplica second = start(ListenerContract::finish);
 
         routes.forEach(FaultProxy::down);
+        advanceUntil(() -> hasFailed(first));
+        // A step of the clock can end the offer before the standby has seen it, and the next offer is 30 ttls away.
+        first.lease().rest(Duration.ofDays(1));
+        advanceUntil(second.lease()::isHeld);
+        first.lease().rest(Duration.ZERO);
         // The second one has no connection from the start of its term.
-        advanceUntil(() -> hasFailed(first) && hasFailed(second));
+        advanceUntil(() -> hasFailed(second));
         advanceUntil(() -> leaders().anyMatch(leader -> stoppedListeners(leader) > 0));
 
         healAll();

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.runtime;
 
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.telemetry.Failures;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +79,7 @@ public record LeaseRuntime(LeaseClock clock, Executor workers, Timer timer) {
             workers.execute(task);
             return true;
         } catch (RuntimeException | Error e) {
-            Workers.tryLog(LOG, "Can't start a thread for the leases' work; retrying", e);
+            Failures.log(LOG, "Can't start a thread for the leases' work; retrying", e);
             return false;
         }
     }
