@@ -21,7 +21,7 @@ public interface LeaseListener {
     /**
      * Stops the work, and returns when it has stopped. The lease is released only if every listener returns normally
      * before the deadline; otherwise it expires. The leader keeps renewing meanwhile, at most for the {@linkplain
-     * LeaseSettings#stepDownTimeout() step-down timeout}. If a store has forced the stop, the limit is the drain timeout.
+     * LeaseSettings#stepDownTimeout() step-down timeout}.
      * {@link Lease#isHeld()} stays true, unless the term has already ended.
      *
      * @param lease the term that ends

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param retryDelay the pause before a failed read or write is retried
  * @param maxClockSkew the largest difference between the wall clocks of two processes. It matters only when a starting
  *     process finds a lease that has already expired
- * @param stepDownTimeout how long a leader keeps renewing while it waits for a planned stop; at least the drain
+ * @param stepDownTimeout how long a leader keeps renewing while it waits for its work to stop; at least the drain
  *     timeout
  */
 public record LeaseSettings(

@@ -2,8 +2,10 @@ package io.leasehold.internal;
 
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -22,6 +24,9 @@ public final class RunningCalls {
 
     /** The innermost call of the thread, under any lease. */
     private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
+
+    /** The calls of other threads that this thread's task is part of. */
+    private static final ThreadLocal<@Nullable List<Call>> INHERITED = new ThreadLocal<>();
 
     private final String lease;
     private final LongSupplier clock;
@@ -90,10 +95,42 @@ public final class RunningCalls {
 
     /** Restarts the time of this thread's calls. Long work that commits as it goes doesn't hang. */
     public static void markProgress() {
-        for (Call each = CURRENT.get(); each != null; each = each.outer) {
+        for (Call each : ofThisThread()) {
             each.progressNs = each.nowNs();
             each.endReport();
         }
+    }
+
+    /** Wraps a task so that its commits on any thread count for this thread's calls. */
+    public static Runnable propagate(Runnable task) {
+        List<Call> from =
+                ofThisThread().stream().filter(call -> !call.closed).distinct().toList();
+        return () -> {
+            List<Call> before = INHERITED.get();
+            INHERITED.set(from);
+            try {
+                task.run();
+            } finally {
+                INHERITED.set(before);
+            }
+        };
+    }
+
+    private static List<Call> ofThisThread() {
+        List<Call> found = new ArrayList<>(Objects.requireNonNullElse(INHERITED.get(), List.of()));
+        for (Call each = CURRENT.get(); each != null; each = each.outer) {
+            found.add(each);
+        }
+        return found;
+    }
+
+    public boolean isEmpty() {
+        return calls.isEmpty();
+    }
+
+    /** Whether a call hangs, and so do all of at least this age. */
+    public boolean allHang(long ageNs) {
+        return hanging() > 0 && calls.stream().allMatch(call -> call.ageNs() < ageNs || call.hangs());
     }
 
     /** The age of the oldest call; zero if none is running. */
@@ -149,6 +186,7 @@ public final class RunningCalls {
         private volatile long progressNs = begunNs;
         private volatile @Nullable Call inner;
         private volatile boolean reported;
+        private volatile boolean closed;
 
         private Call(Object subject, @Nullable Duration ownLimit, @Nullable Thread thread, @Nullable Call outer) {
             this.subject = subject;
@@ -168,6 +206,7 @@ public final class RunningCalls {
         }
 
         public void close() {
+            closed = true;
             calls.remove(this);
             endReport();
             if (thread == null) {

@@ -236,6 +236,11 @@ public final class Partitions implements AutoCloseable {
      * others, and then the exception is thrown as it is, also a checked exception or an error. An action that hangs blocks the
      * others; {@link #forEach(Executor, Consumer)} avoids that.
      *
+     * <p>An action runs once at a time on a partition. The partition is skipped while another thread runs the same lambda with the
+     * same captured objects. With other objects, the action waits for its turn. It fails with an {@link IllegalStateException} if
+     * that takes as long as a call may before it counts as hanging, or if the thread is interrupted. Lambdas that have captured
+     * different implementations of a functional interface are different actions, and don't wait for each other.
+     *
      * @param action the action; it is skipped for a partition whose work has to stop
      */
     public void forEach(Consumer<Partition> action) {
@@ -248,7 +253,7 @@ public final class Partitions implements AutoCloseable {
      *
      * <p>A partition is skipped while the same action is still queued or running for it. So an action that hangs takes one
      * thread, and blocks no other partition. Two actions are the same if they are of the same class, as are those of one lambda
-     * expression.
+     * expression, unless they have captured different implementations of a functional interface.
      *
      * @param executor runs the actions; it must not discard any silently
      * @param action the action; it is skipped for a partition whose work has to stop

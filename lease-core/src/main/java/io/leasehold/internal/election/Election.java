@@ -171,7 +171,9 @@ public final class Election {
                 candidate.clock(),
                 () -> UncontestedStore.isUncontested(candidate.store()),
                 this::termIsEnding);
-        if (candidate.memory().hasOfferedRecently(candidate.clock())
+        if (candidate.store() instanceof UncontestedStore own && own.isAlone()) {
+            term.setAlone();
+        } else if (candidate.memory().hasOfferedRecently(candidate.clock())
                 && TermHistory.followsAnOffer(won.record().terms())) {
             term.pauseOffers();
         }

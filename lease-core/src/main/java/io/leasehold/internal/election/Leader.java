@@ -109,8 +109,9 @@ final class Leader {
             }
             // Only running work is worth the long wait. A failed stop or a hanging check of the state isn't.
             if (term.drainLimitPassed() || (listeners.areIdle() && term.drainTimeoutPassed())) {
-                // Without renewals, the lease expires.
-                return new Next.Stay(untilLimitNs);
+                // Without renewals, the lease expires. They resume if work that has hung goes on.
+                return new Next.Stay(
+                        Math.min(untilLimitNs, term.settings().renewInterval().toNanos()));
             }
         }
         long dueInNs = nextWriteAtNs - clock.nanoTime();

@@ -10,6 +10,11 @@ public interface UncontestedStore extends LeaseStore {
     /** Whether no other process can claim the lease, and a renewal would get an answer. Must not block. */
     boolean isUncontested();
 
+    /** Whether an offer of the lease would be in vain. It isn't in a test, which stands for one of several instances. */
+    default boolean isAlone() {
+        return false;
+    }
+
     static boolean isUncontested(LeaseStore store) {
         return store instanceof UncontestedStore own && own.isUncontested();
     }

@@ -342,6 +342,7 @@ public final class Rebalancer implements MemberLease.Listener {
 
     @Override
     public void ends(MemberTerm term) {
+        term.watch(context.calls());
         runner.endAll(term);
     }
 

@@ -4,6 +4,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
+import io.leasehold.internal.RunningCalls;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +54,8 @@ public final class Term implements StateOwner {
     private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Duration drainLimit;
+    private volatile @Nullable RunningCalls work;
+    private volatile boolean alone;
     private volatile boolean replacing;
     private volatile @Nullable SurrenderReason offeredFor;
     private volatile @Nullable Moment offersPaused;
@@ -201,11 +204,21 @@ public final class Term implements StateOwner {
         offersPaused = clock.now();
     }
 
+    /** Pauses the offers for good, because there is no other instance. */
+    public void setAlone() {
+        alone = true;
+    }
+
+    public boolean isAlone() {
+        return alone;
+    }
+
     public boolean areOffersPaused() {
         Moment since = offersPaused;
-        return since != null
-                && clock.elapsedNsSince(since) / TTLS_BETWEEN_OFFERS
-                        < settings.ttl().toNanos();
+        return alone
+                || (since != null
+                        && clock.elapsedNsSince(since) / TTLS_BETWEEN_OFFERS
+                                < settings.ttl().toNanos());
     }
 
     public boolean wasOffered() {
@@ -226,17 +239,32 @@ public final class Term implements StateOwner {
         }
     }
 
-    /** Sets the limit of a planned stop. It is the step-down timeout at first. */
+    /** Sets the limit of a stop. It is the step-down timeout at first. */
     public void limitDrain(Duration limit) {
         drainLimit = limit;
     }
 
     /** For how long the lease is renewed while the work stops, counted from the surrender. */
     public Duration drainLimit() {
-        Duration planned = drainLimit;
-        return wasForcedByAStore() && planned.compareTo(settings.drainTimeout()) > 0
-                ? settings.drainTimeout()
-                : planned;
+        return drainLimit;
+    }
+
+    /** Lets a stop that a store has forced end before its limit if these calls hang. Other work counts as healthy. */
+    public void watch(RunningCalls calls) {
+        work = calls;
+    }
+
+    /** Calls that begin after the drain timeout don't keep the lease for one that hangs, because they may never cease. */
+    private boolean isStuck() {
+        RunningCalls calls = work;
+        Moment since = status().surrendered;
+        if (calls == null || since == null || !drainTimeoutPassed()) {
+            return false;
+        }
+        return calls.isEmpty()
+                ? surrenderedFor(calls.limit())
+                : calls.allHang(
+                        clock.elapsedNsSince(since) - settings.drainTimeout().toNanos());
     }
 
     /** The work may then hang in a connection to the same server, while another instance could do it. */
@@ -298,9 +326,9 @@ public final class Term implements StateOwner {
         return surrenderedFor(settings.drainTimeout());
     }
 
-    /** Whether the renewals have ended, even if the work is still running. See {@link #drainLimit()}. */
+    /** Whether the renewals have ended, even if the work is still running. See {@link #drainLimit()} and {@link #watch}. */
     public boolean drainLimitPassed() {
-        return surrenderedFor(drainLimit());
+        return surrenderedFor(drainLimit) || (wasForcedByAStore() && isStuck());
     }
 
     private boolean surrenderedFor(Duration time) {

@@ -8,6 +8,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.ManualClock;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.RunningCalls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -33,6 +34,7 @@ class DrainTest {
 
     private final ManualClock clock = new ManualClock();
     private final Queue<Runnable> calls = new ArrayDeque<>();
+    private final RunningCalls work = new RunningCalls("orders", clock::nanoTime);
     private LeaseDirectory directory;
     private Contender holder;
 
@@ -49,6 +51,7 @@ class DrainTest {
         holder.settle();
         deliver();
         assertThat(holder.calls).containsExactly("acquired 1");
+        holder.term().watch(work);
     }
 
     /** Lets every listener call that is waiting begin and return. */
@@ -60,6 +63,11 @@ class DrainTest {
 
     private boolean isReleased() {
         return directory.read(1).contains("\"released\":true");
+    }
+
+    private void beginHangingCall() {
+        work.setLimit(MILLI);
+        work.beginElsewhere("a query");
     }
 
     private void storeFails() {
@@ -142,7 +150,8 @@ class DrainTest {
 
     @ParameterizedTest
     @EnumSource(names = {"UNCONFIRMED", "COMMIT_UNKNOWN", "STATE_CHANGED", "STATE_UNAVAILABLE"})
-    void aStopThatAStoreForcesIsRenewedForOnlyTheDrainTimeout(SurrenderReason reason) {
+    void aStopThatAStoreForcesIsRenewedForOnlyTheDrainTimeoutIfItsWorkHangs(SurrenderReason reason) {
+        beginHangingCall();
         holder.term().drain(reason);
         // A shutdown lengthens the limit.
         holder.term().limitDrain(STEP_DOWN.multipliedBy(3));
@@ -153,8 +162,63 @@ class DrainTest {
         assertThat(isReleased()).isFalse();
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"UNCONFIRMED", "COMMIT_UNKNOWN", "STATE_CHANGED", "STATE_UNAVAILABLE"})
+    void aStopThatAStoreForcesWaitsForHealthyWorkEvenBesideACallThatHangs(SurrenderReason reason) {
+        beginHangingCall();
+        RunningCalls.Call healthy = work.begin("a mailing", Duration.ofHours(1));
+        holder.term().drain(reason);
+
+        holder.pass(TTL.plus(DRAIN).plus(RENEW));
+        healthy.close();
+        assertThat(holder.isHeld()).isTrue();
+
+        holder.pass(VALID);
+        assertThat(holder.isHeld()).isFalse();
+    }
+
+    @Test
+    void callsThatBeginLateDoNotKeepTheLeaseForOneThatHangs() {
+        beginHangingCall();
+        holder.term().drain(SurrenderReason.UNCONFIRMED);
+        holder.pass(DRAIN.plus(MILLI));
+
+        RunningCalls.Call late = work.begin("a request", Duration.ofHours(1));
+        holder.pass(VALID);
+        late.close();
+
+        assertThat(holder.isHeld()).isFalse();
+    }
+
+    @Test
+    void theRenewalsResumeIfACallNoLongerHangs() {
+        work.setLimit(TTL);
+        work.run("an import", () -> {
+            holder.term().drain(SurrenderReason.UNCONFIRMED);
+            holder.pass(TTL.plus(DRAIN).plus(RENEW));
+            assertThat(holder.status().sinceConfirmed()).isGreaterThan(DRAIN);
+
+            RunningCalls.markProgress();
+            holder.pass(TTL);
+        });
+
+        assertThat(holder.isHeld()).isTrue();
+    }
+
+    @Test
+    void aForcedStopWithoutCallsGetsTheTimeOfOne() {
+        work.setLimit(TTL.plus(DRAIN));
+        holder.term().drain(SurrenderReason.UNCONFIRMED);
+
+        holder.pass(TTL.plus(DRAIN));
+        assertThat(holder.isHeld()).isTrue();
+        holder.pass(VALID);
+        assertThat(holder.isHeld()).isFalse();
+    }
+
     @Test
     void workThatHangsAfterAnOutageDoesNotKeepAStandbyWaiting() {
+        beginHangingCall();
         Contender standby = new Contender("standby", holder.term().settings(), directory.store(), null, clock);
         storeFails();
         holder.pass(DRAIN_POINT);
@@ -188,6 +252,7 @@ class DrainTest {
 
     @Test
     void aReplacementThatWasRefusedDoesNotLengthenALaterStop() {
+        beginHangingCall();
         holder.term().runReplacement(() -> {});
         holder.term().drain(SurrenderReason.STATE_CHANGED);
         holder.term().runReplacement(() -> holder.pass(DRAIN.plus(VALID)));
@@ -202,6 +267,7 @@ class DrainTest {
     }
 
     private void assertKeepsTheLeaseUntilTheWorkHasStopped() {
+        beginHangingCall();
         holder.pass(STEP_DOWN.minus(MILLI));
         assertThat(holder.isHeld()).isTrue();
         deliver();

@@ -2,6 +2,7 @@ package io.leasehold.internal.partition;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.partition.member.MemberTerm;
 import io.leasehold.internal.partition.member.PendingAssignments;
 import io.leasehold.internal.state.TransactionalState;
@@ -37,6 +38,9 @@ final class SimulatedTerm implements MemberTerm {
             row.holder = null;
         }
     }
+
+    @Override
+    public void watch(RunningCalls calls) {}
 
     @Override
     public int member() {

@@ -6,8 +6,10 @@ import io.leasehold.LeaseListener;
 import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.internal.state.TransactionalState;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
@@ -33,6 +35,11 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
         @Override
         public boolean isSurrendering() {
             return lease.isSurrendering();
+        }
+
+        @Override
+        public void watch(RunningCalls calls) {
+            Terms.of(lease).watch(calls);
         }
 
         @Override

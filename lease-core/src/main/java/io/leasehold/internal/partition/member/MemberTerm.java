@@ -1,6 +1,7 @@
 package io.leasehold.internal.partition.member;
 
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.StateSession;
 import java.util.function.Consumer;
@@ -17,6 +18,9 @@ public interface MemberTerm {
 
     /** Whether its work has to stop. */
     boolean isSurrendering();
+
+    /** See {@link io.leasehold.internal.term.Term#watch}. */
+    void watch(RunningCalls calls);
 
     TransactionalState state();
 

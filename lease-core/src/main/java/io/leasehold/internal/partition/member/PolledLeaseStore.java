@@ -94,6 +94,11 @@ final class PolledLeaseStore implements CachingLeaseStore, UncontestedStore {
         return UncontestedStore.isUncontested(store);
     }
 
+    @Override
+    public boolean isAlone() {
+        return store instanceof UncontestedStore own && own.isAlone();
+    }
+
     /** A cache that stays behind would make the lease seem to change back and forth, and never to expire. */
     private LeaseSnapshot unlessOutdated(LeaseSnapshot found) throws LeaseStoreException {
         Heartbeat known = heartbeat;

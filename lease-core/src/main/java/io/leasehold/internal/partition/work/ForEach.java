@@ -11,14 +11,15 @@ import java.util.function.Consumer;
 
 /** Applies an action to each partition, as {@code Partitions.forEach} describes. Thread-safe. */
 public final class ForEach {
-    /** By the class of an action, the partition for which an executor has refused it. */
-    private final Map<Class<?>, Integer> refusedAt = new ConcurrentHashMap<>();
+    /** By the code of an action, the partition for which an executor has refused it. */
+    private final Map<List<Class<?>>, Integer> refusedAt = new ConcurrentHashMap<>();
 
     public void run(List<OwnedPartition> held, Consumer<Partition> action) {
+        ActionId id = ActionId.of(action);
         Throwable failure = null;
         for (OwnedPartition partition : held) {
             try {
-                partition.run(action);
+                partition.run(id, action);
             } catch (Throwable e) {
                 if (failure == null) {
                     failure = e;
@@ -44,15 +45,16 @@ public final class ForEach {
 
     /** Begins where the action was refused last. Otherwise an executor with a short queue would never get the higher partitions. */
     public void submit(List<OwnedPartition> held, Executor executor, Consumer<Partition> action) {
-        int first = refusedAt.getOrDefault(action.getClass(), 0);
+        ActionId id = ActionId.of(action);
+        int first = refusedAt.getOrDefault(id.code(), 0);
         List<OwnedPartition> inTurn = held.stream()
                 .sorted(Comparator.comparing(partition -> partition.number() < first))
                 .toList();
         for (OwnedPartition partition : inTurn) {
             try {
-                partition.submit(executor, action);
+                partition.submit(executor, id, action);
             } catch (Throwable e) {
-                refusedAt.put(action.getClass(), partition.number());
+                refusedAt.put(id.code(), partition.number());
                 throw e;
             }
         }

@@ -13,6 +13,7 @@ import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -52,11 +53,12 @@ public final class OwnedPartition {
     private final MemberTerm term;
     private final Map<String, String> inherited;
     private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.NEW);
+    private final ActionTurns turns;
     private final InFlight commits = new InFlight();
     private final InFlight running = new InFlight();
 
-    /** The classes of the actions that an executor hasn't finished. */
-    private final Set<Class<?>> submitted = ConcurrentHashMap.newKeySet();
+    /** The code of the actions that an executor hasn't finished. */
+    private final Set<List<Class<?>>> submitted = ConcurrentHashMap.newKeySet();
 
     private final Set<RunningCalls.Call> actions = ConcurrentHashMap.newKeySet();
 
@@ -82,6 +84,7 @@ public final class OwnedPartition {
         this.callName = "a call for partition " + number;
         this.assignment = assignment;
         this.term = term;
+        this.turns = new ActionTurns(context, this::isEnding);
     }
 
     public int number() {
@@ -231,12 +234,12 @@ public final class OwnedPartition {
     }
 
     /** Runs an action, unless the work has to stop. The partition doesn't move meanwhile. */
-    void run(Consumer<Partition> action) {
+    void run(ActionId id, Consumer<Partition> action) {
         if (!isOpened() || !running.tryBegin()) {
             return;
         }
         try {
-            runAction(action);
+            turns.run(id, () -> runAction(action));
         } finally {
             running.end();
         }
@@ -261,22 +264,22 @@ public final class OwnedPartition {
     }
 
     /** Runs an action on an executor, unless the same one hasn't finished yet. */
-    void submit(Executor executor, Consumer<Partition> action) {
-        if (!submitted.add(action.getClass())) {
+    void submit(Executor executor, ActionId id, Consumer<Partition> action) {
+        if (!submitted.add(id.code())) {
             return;
         }
         try {
             executor.execute(() -> {
                 try {
-                    run(action);
+                    run(id, action);
                 } catch (Throwable e) {
                     LOG.warn("{}: an action of forEach has failed", this, e);
                 } finally {
-                    submitted.remove(action.getClass());
+                    submitted.remove(id.code());
                 }
             });
         } catch (Throwable e) {
-            submitted.remove(action.getClass());
+            submitted.remove(id.code());
             throw e;
         }
     }

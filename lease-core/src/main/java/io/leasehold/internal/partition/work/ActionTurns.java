@@ -1,0 +1,83 @@
+package io.leasehold.internal.partition.work;
+
+import io.leasehold.internal.partition.member.PartitionContext;
+import io.leasehold.internal.transaction.HeldConnections;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Lets the code of each action run once at a time on one partition. Thread-safe. */
+final class ActionTurns {
+
+    /** The end of a partition gives no signal. */
+    private static final long POLL_MS = 50;
+
+    private record Turn(ActionId action, Thread thread) {}
+
+    private final PartitionContext context;
+    private final BooleanSupplier ending;
+
+    /** Of those with the same code, the first one runs, and the others wait. */
+    private final List<Turn> queue = new CopyOnWriteArrayList<>();
+
+    ActionTurns(PartitionContext context, BooleanSupplier ending) {
+        this.context = context;
+        this.ending = ending;
+    }
+
+    /** Skips the body if an equal action is running or waiting on another thread, or if the work has to stop. */
+    void run(ActionId action, Runnable body) {
+        Turn own = new Turn(action, Thread.currentThread());
+        if (isNext(own)) {
+            // Nested in an action with the same code.
+            body.run();
+        } else if (enqueue(own)) {
+            try {
+                if (await(own)) {
+                    body.run();
+                }
+            } finally {
+                queue.remove(own);
+                first(action).ifPresent(next -> LockSupport.unpark(next.thread));
+            }
+        }
+    }
+
+    private synchronized boolean enqueue(Turn own) {
+        return queue.stream().noneMatch(turn -> turn.action.equals(own.action)) && queue.add(own);
+    }
+
+    private Optional<Turn> first(ActionId action) {
+        return queue.stream()
+                .filter(turn -> turn.action.code().equals(action.code()))
+                .findFirst();
+    }
+
+    private boolean isNext(Turn own) {
+        return first(own.action).filter(turn -> turn.thread.equals(own.thread)).isPresent();
+    }
+
+    private boolean await(Turn own) {
+        long begunNs = context.nowNs();
+        while (!isNext(own)) {
+            if (ending.getAsBoolean()) {
+                return false;
+            }
+            Duration limit = context.transactions() instanceof HeldConnections held && held.threadHoldsConnection()
+                    ? HeldConnections.LONGEST_WAIT
+                    : context.calls().limit();
+            if (own.thread.isInterrupted() || context.nowNs() - begunNs >= limit.toNanos()) {
+                throw new IllegalStateException(
+                        context.name() + ": an action of forEach has stopped waiting for an earlier"
+                                + " one from the same lambda expression. Give each task its own lambda, call forEach outside a"
+                                + " transaction, or raise lease.stuck-after");
+            }
+            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+        }
+        return true;
+    }
+}
