@@ -5,6 +5,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.container.ListenerGuard;
 import io.leasehold.spring.internal.container.MessageGate;
+import io.leasehold.spring.internal.listener.GuardedContainer;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.work.LeaderContext;
@@ -34,6 +35,7 @@ public class ListenerContainer {
     private final String name;
     private final SmartLifecycle lifecycle;
     private final MessageGate gate;
+    private volatile boolean entered;
 
     /**
      * Creates a container that follows no lease yet.
@@ -101,6 +103,9 @@ public class ListenerContainer {
      * Whether a running container has lost its source, and is trying to reach it again by itself. The leader polls this
      * method. If it stays true for a ttl, the container counts as failed, and the leader offers the lease to other
      * instances. The container isn't stopped for that.
+     *
+     * <p>If the container calls {@link #enter()}, and has been disconnected for half a ttl, the release of the lease
+     * waits for its running messages, but not for the end of its stop.
      *
      * @return false if the container is connected, or if that isn't known
      */
@@ -201,6 +206,7 @@ public class ListenerContainer {
      * @throws NotHolderException when this process does not hold the lease: the message must not be handled
      */
     public final void enter() {
+        entered = true;
         gate.enter(this::isRunning);
     }
 
@@ -237,7 +243,7 @@ public class ListenerContainer {
     /**
      * Makes a task part of this thread's work, if it has any: a message, an event, a {@link LeaderOnly} call or the
      * work on a partition. The task's transactions are then fenced, and its {@code @LeaderOnly} calls throw instead of
-     * being skipped. The work has to wait for the task.
+     * being skipped. Its commits show that the work doesn't hang. The work has to wait for the task.
      *
      * @param task the work for another thread
      * @return the task for that thread
@@ -288,6 +294,11 @@ public class ListenerContainer {
         @Override
         public boolean isDisconnected() {
             return container.isDisconnected();
+        }
+
+        @Override
+        public boolean isGuarded() {
+            return container instanceof GuardedContainer known ? known.guardsAllWork() : container.entered;
         }
 
         @Override

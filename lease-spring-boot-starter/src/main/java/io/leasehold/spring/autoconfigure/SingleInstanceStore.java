@@ -60,6 +60,11 @@ final class SingleInstanceStore implements UncontestedStore {
     }
 
     @Override
+    public boolean isAlone() {
+        return true;
+    }
+
+    @Override
     public boolean isUncontested() {
         return true;
     }

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.internal.jdbc.SocketTimeouts;
+import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.transaction.FencingFindings;
 import io.leasehold.spring.internal.transaction.FencingFindings.Result;
 import io.leasehold.state.StateStore;
@@ -11,15 +12,17 @@ import java.util.Locale;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
 
 /**
  * Implements {@code --lease.check}. Reports whether this instance could hold its leases, and exits before any work
- * begins.
+ * begins. Without the flag, it only warns of missing socket timeouts.
  */
-final class StoreCheck implements SmartInitializingSingleton {
+final class StoreCheck implements SmartInitializingSingleton, ApplicationListener<ApplicationStartedEvent> {
     private interface Check {
         void run() throws Exception;
     }
@@ -65,6 +68,13 @@ final class StoreCheck implements SmartInitializingSingleton {
             SocketTimeouts.warnings(context).forEach(warning -> print(Result.WARN, warning));
         }
         exit.accept(status);
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationStartedEvent event) {
+        if (event.getApplicationContext().equals(context) && Candidacy.isCandidate(context)) {
+            SocketTimeouts.logLater(event.getApplicationContext().getBeanFactory());
+        }
     }
 
     /** Also creates lazy beans. */

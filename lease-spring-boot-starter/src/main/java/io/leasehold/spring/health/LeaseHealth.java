@@ -6,6 +6,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.health.HealthReport.Status;
+import io.leasehold.spring.internal.container.ManagedLease;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
@@ -19,10 +20,10 @@ import java.util.function.Supplier;
  * other status comes with the detail {@code reason}. Thread-safe.
  *
  * <p>The status is DOWN if the state can't be opened, or if listeners haven't stopped in time. A leader is also DOWN if
- * its last commit failed, or if a listener isn't running or failed to start.
+ * its last commit failed, or if a listener has stopped and won't be retried.
  *
  * <p>The status is UNKNOWN if a standby can't read the lease, if a call to the store has been blocked for a ttl, or if
- * this instance isn't in the election. A {@linkplain LeaderLifecycle#isDegraded() degraded} leader is
+ * this instance isn't in the election. A leader that retries a listener or a stream is
  * also UNKNOWN, because a restart by a probe would only interrupt its other work.
  */
 final class LeaseHealth implements Supplier<HealthReport> {
@@ -98,7 +99,8 @@ final class LeaseHealth implements Supplier<HealthReport> {
         }
         Duration ttl = lease.settings().ttl();
         boolean starting = work.stage() != Stage.STARTED && work.since().compareTo(ttl) < 0;
-        Status failing = lifecycle.isDegraded() ? Status.UNKNOWN : Status.DOWN;
+        Status failing =
+                starting || ManagedLease.ACCESSOR.get(lifecycle).group().isRetrying() ? Status.UNKNOWN : Status.DOWN;
         if (work.startFailure() != null) {
             report.status(failing).withDetail("reason", work.startFailure());
         } else if (!starting && work.stage() == Stage.STARTING) {

@@ -1,6 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.internal.listener.ContainerConnections;
+import io.leasehold.spring.internal.listener.EndpointStop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,6 +67,17 @@ class ContainerEndpoint extends InboundEndpoint {
                         .map(technology::isDisconnected))
                 .toList();
         return !disconnected.isEmpty() && !disconnected.contains(false) && !handlesMessages();
+    }
+
+    /** Returns null unless exactly one running container matches. */
+    final @Nullable EndpointStop containerStop(ApplicationContext context) {
+        List<EndpointStop> stops = technologies.obtain().stream()
+                .flatMap(technology -> candidates(technology)
+                        .filter(technology::isRunningContainer)
+                        .distinct()
+                        .flatMap(container -> Stream.ofNullable(technology.stopOf(container, context))))
+                .toList();
+        return stops.size() == 1 ? stops.get(0) : null;
     }
 
     private Stream<?> candidates(ContainerConnections technology) {

@@ -4,6 +4,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.Acknowledgements;
 import io.leasehold.spring.internal.listener.EndpointContainer;
+import io.leasehold.spring.internal.listener.GuardedContainer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,15 +21,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.Phased;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.integration.endpoint.AbstractPollingEndpoint;
+import org.springframework.integration.endpoint.EventDrivenConsumer;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 
 /**
  * Endpoints that follow a lease as one container. They start in the order of their phases. Sources stop first, so that
  * their last messages still find their consumers.
  */
-class EndpointGroup extends ListenerContainer implements EndpointContainer {
+class EndpointGroup extends ListenerContainer implements EndpointContainer, GuardedContainer {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointGroup.class);
 
     private final ApplicationContext context;
@@ -61,6 +64,15 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
     @Override
     public final boolean matchesWildcard() {
         return matchesWildcard;
+    }
+
+    /** A polling consumer and a reactive flow work on threads of their own, until the end of the stop. */
+    @Override
+    public final boolean guardsAllWork() {
+        return endpoints.stream()
+                .allMatch(endpoint -> InboundEndpoint.isInbound(endpoint)
+                        ? !(InboundEndpoint.channelOf(endpoint) instanceof ReactiveStreamsSubscribableChannel)
+                        : endpoint instanceof EventDrivenConsumer);
     }
 
     final boolean isFollowed() {
@@ -197,7 +209,12 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer {
 
     private void stop(AbstractEndpoint endpoint) {
         try {
-            endpoint.stop();
+            InboundEndpoint source = sources.get(endpoint);
+            if (source == null) {
+                endpoint.stop();
+            } else {
+                source.stop(lease());
+            }
         } catch (RuntimeException e) {
             // The endpoint still counts as running, so the stop is retried.
             LOG.warn("Endpoint {} of listener {} could not be stopped", endpoint.getComponentName(), name(), e);

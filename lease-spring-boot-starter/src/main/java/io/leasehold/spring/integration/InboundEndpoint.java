@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import io.leasehold.LeaderLease;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -186,6 +187,10 @@ class InboundEndpoint {
     void bound(Origin origin) {}
 
     void beforeStart() {}
+
+    void stop(LeaderLease lease) {
+        endpoint.stop();
+    }
 
     /** Why the endpoint no longer receives messages. Null if no failure is known. */
     @Nullable

@@ -1,18 +1,28 @@
 package io.leasehold.spring.integration;
 
+import io.leasehold.LeaderLease;
+import io.leasehold.spring.internal.listener.EndpointStop;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.messaging.Message;
 
 /** An inbound endpoint for RabbitMQ. */
 final class RabbitEndpoint extends ContainerEndpoint {
+    private static final Logger LOG = LoggerFactory.getLogger(RabbitEndpoint.class);
     private static final String NAME_PREFIX = "inbound.";
 
     private final AbstractEndpoint endpoint;
+    private final ApplicationContext context;
+    private volatile @Nullable EndpointStop stop;
 
     RabbitEndpoint(AbstractEndpoint endpoint, ApplicationContext context) {
         super(endpoint, context);
         this.endpoint = endpoint;
+        this.context = context;
     }
 
     /** The destination is an exchange. The binder shows the queues only in the endpoint's name. */
@@ -30,12 +40,45 @@ final class RabbitEndpoint extends ContainerEndpoint {
         throw new ImmediateRequeueAmqpException(refusal);
     }
 
-    /** An endpoint doesn't expose its container, so the starter can neither read nor set the timeout. */
+    /** A binding's container is known only once it runs. */
     @Override
+    void received(Message<?> message) {
+        findStop();
+    }
+
+    private @Nullable EndpointStop findStop() {
+        if (stop == null) {
+            EndpointStop found = containerStop(context);
+            synchronized (this) {
+                if (stop == null && found != null) {
+                    found.applyDefaults();
+                    stop = found;
+                }
+            }
+        }
+        return stop;
+    }
+
+    @Override
+    void stop(LeaderLease lease) {
+        EndpointStop found = findStop();
+        if (found != null) {
+            found.stop(endpoint, lease, handlesMessages(), context);
+            return;
+        }
+        endpoint.stop();
+        if (handlesMessages()) {
+            LOG.warn(
+                    "Endpoint {} has stopped during a message, which RabbitMQ may deliver again. Leasehold can't identify its container, so raise that container's shutdownTimeout",
+                    endpoint.getComponentName());
+        }
+    }
+
+    @Override
+    @Nullable
     String warning(boolean isBinding) {
-        return "At a hand-over, a message is delivered again if it doesn't finish within the container's shutdownTimeout (5 s by default). If your messages take longer, raise the timeout"
-                + (isBinding
-                        ? " with a ListenerContainerCustomizer"
-                        : ". A retry recoverer must rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost");
+        return isBinding
+                ? null
+                : "A retry recoverer must rethrow failures caused by ImmediateRequeueAmqpException, or a refused message is lost";
     }
 }

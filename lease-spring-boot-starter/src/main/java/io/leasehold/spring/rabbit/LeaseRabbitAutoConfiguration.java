@@ -5,6 +5,7 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -65,6 +66,7 @@ final class LeaseRabbitAutoConfiguration {
     ListenerSource leaseRabbitListeners(
             ApplicationContext context, ConsumerFailures failures, RabbitConnections connections) {
         Duration phaseTimeout = ShutdownRenewals.phaseTimeout(context);
+        LeaseRuntime runtime = LeaseRuntime.of(context);
         Map<String, ?> beans = context.getBeansOfType(CONTAINER_BY_ID.getReturnType(), false, false);
         Collection<RabbitListenerEndpointRegistry> registries = context.getBeansOfType(
                         RabbitListenerEndpointRegistry.class, false, false)
@@ -78,9 +80,11 @@ final class LeaseRabbitAutoConfiguration {
                                                 ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id)),
                                         failures,
                                         connections,
-                                        phaseTimeout))),
+                                        phaseTimeout,
+                                        runtime))),
                 beans.entrySet().stream()
-                        .map(bean -> adapt(bean.getKey(), bean.getValue(), failures, connections, phaseTimeout)));
+                        .map(bean ->
+                                adapt(bean.getKey(), bean.getValue(), failures, connections, phaseTimeout, runtime)));
     }
 
     private static ListenerContainer adapt(
@@ -88,10 +92,11 @@ final class LeaseRabbitAutoConfiguration {
             Object found,
             ConsumerFailures failures,
             RabbitConnections connections,
-            Duration phaseTimeout) {
+            Duration phaseTimeout,
+            LeaseRuntime runtime) {
         SmartLifecycle container = (SmartLifecycle) found;
         if (container instanceof AbstractMessageListenerContainer known) {
-            return new RabbitContainer(name, known, failures, connections, phaseTimeout);
+            return new RabbitContainer(name, known, failures, connections, phaseTimeout, runtime);
         }
         return AMQP_1_0 ? RabbitAmqpContainer.of(name, container, failures) : new ListenerContainer(name, container);
     }

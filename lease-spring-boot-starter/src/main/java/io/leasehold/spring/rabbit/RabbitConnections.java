@@ -1,9 +1,12 @@
 package io.leasehold.spring.rabbit;
 
+import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DefaultConsumer;
 import io.leasehold.spring.internal.listener.ContainerConnections;
+import io.leasehold.spring.internal.listener.EndpointStop;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.lang.ref.WeakReference;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -11,11 +14,13 @@ import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.event.AmqpEvent;
+import org.springframework.amqp.rabbit.connection.ChannelProxy;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.AsyncConsumerStartedEvent;
 import org.springframework.amqp.rabbit.listener.ListenerContainerConsumerFailedEvent;
 import org.springframework.amqp.rabbit.listener.ListenerContainerConsumerTerminatedEvent;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 
 /**
@@ -62,9 +67,59 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
         return consumers != null && consumers.areLost();
     }
 
+    @Override
+    public EndpointStop stopOf(Object container, ApplicationContext context) {
+        return new RabbitStop(
+                (AbstractMessageListenerContainer) container,
+                this,
+                ShutdownRenewals.phaseTimeout(context),
+                LeaseRuntime.of(context));
+    }
+
+    /** Empty unless it is a direct container. Can include consumers that have ended. */
+    synchronized List<DirectConsumer> consumersOf(AbstractMessageListenerContainer container) {
+        return Stream.ofNullable(containers.get(container))
+                .flatMap(consumers -> consumers.started.entrySet().stream())
+                .map(each -> new DirectConsumer(each.getKey(), each.getValue().get()))
+                .toList();
+    }
+
+    /** A stopping container waits until the broker confirms each consumer's cancellation, even on a closed channel. */
+    record DirectConsumer(
+            DefaultConsumer consumer, @Nullable Channel channel) {
+        boolean isOpen() {
+            return channel != null && channel.isOpen();
+        }
+
+        void end() {
+            consumer.handleCancelOk(consumer.getConsumerTag());
+        }
+
+        void endIfClosed() {
+            if (!isOpen()) {
+                end();
+            }
+        }
+
+        void endWhenLost() {
+            if (channel != null) {
+                channel.addShutdownListener(cause -> {
+                    // A consumer that ends normally closes its own channel.
+                    if (cause.isHardError() || !cause.isInitiatedByApplication()) {
+                        endIfClosed();
+                    }
+                });
+            }
+            endIfClosed();
+        }
+    }
+
     private static final class Consumers {
-        /** Weak, because a consumer refers to its container. */
-        private final List<WeakReference<DefaultConsumer>> started = new ArrayList<>();
+        /**
+         * The channel on which each consumer began. Its own channel is a proxy, which any call can open again. Weak,
+         * because both refer to the container.
+         */
+        private final Map<DefaultConsumer, WeakReference<Channel>> started = new WeakHashMap<>();
 
         /** Without a failure, the application has removed the consumers. */
         private boolean failed;
@@ -72,8 +127,11 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
         void update(AmqpEvent event) {
             if (event instanceof AsyncConsumerStartedEvent start
                     && start.getConsumer() instanceof DefaultConsumer consumer) {
-                forgetClosed();
-                started.add(new WeakReference<>(consumer));
+                Channel channel = consumer.getChannel();
+                started.put(
+                        consumer,
+                        new WeakReference<>(
+                                channel instanceof ChannelProxy proxy ? proxy.getTargetChannel() : channel));
                 failed = false;
             } else if (event instanceof ListenerContainerConsumerFailedEvent
                     || event instanceof ListenerContainerConsumerTerminatedEvent) {
@@ -82,15 +140,9 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
         }
 
         boolean areLost() {
-            forgetClosed();
-            return failed && started.isEmpty();
-        }
-
-        private void forgetClosed() {
-            started.removeIf(reference -> {
-                DefaultConsumer consumer = reference.get();
-                return consumer == null || !consumer.getChannel().isOpen();
-            });
+            return failed
+                    && started.keySet().stream()
+                            .noneMatch(consumer -> consumer.getChannel().isOpen());
         }
     }
 }

@@ -5,6 +5,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.AsyncListeners;
 import io.leasehold.spring.internal.listener.ListenerOwner;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,7 +17,6 @@ import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.core.MessagePostProcessor;
-import org.springframework.amqp.rabbit.connection.RabbitUtils;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.adapter.AbstractAdaptableMessageListener;
@@ -48,12 +48,13 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
             AbstractMessageListenerContainer container,
             ConsumerFailures failures,
             RabbitConnections connections,
-            Duration phaseTimeout) {
+            Duration phaseTimeout,
+            LeaseRuntime runtime) {
         super(name, container);
         this.container = container;
         this.failures = failures;
         this.connections = connections;
-        this.stop = new RabbitStop(container, phaseTimeout);
+        this.stop = new RabbitStop(container, connections, phaseTimeout, runtime);
     }
 
     @Override
@@ -127,8 +128,9 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     protected void start() {
         failures.forget(container);
         justStarted.set(true);
-        stop.beforeStart();
-        super.start();
+        if (stop.beforeStart()) {
+            super.start();
+        }
         if (!container.isActive()) {
             throw new IllegalStateException("Listener " + name() + " couldn't start, because it was being stopped");
         }
@@ -158,8 +160,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         } catch (NotHolderException refused) {
             for (Object argument : arguments) {
                 if (argument instanceof Channel channel) {
-                    RabbitUtils.setPhysicalCloseRequired(channel, true);
-                    RabbitUtils.closeChannel(channel);
+                    stop.close(channel);
                 }
             }
             throw new ImmediateRequeueAmqpException(refused);

@@ -42,7 +42,7 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
     private final Object lifecycleLock = new Object();
     private final StreamMessageListenerContainer<K, V> container;
     private final Map<Subscription, StreamSubscriber> subscriptions = new ConcurrentHashMap<>();
-    private volatile @Nullable ListenerContainer guard;
+    private volatile @Nullable RedisStreamContainer guard;
 
     /**
      * Only for the deprecated subclass in {@code io.leasehold.spring}.
@@ -70,9 +70,9 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
 
     @Override
     public Subscription register(StreamReadRequest<K> streamRequest, StreamListener<K, V> listener) {
-        StreamSubscriber subscriber = new StreamSubscriber(listener);
+        StreamSubscriber subscriber = new StreamSubscriber(listener, () -> isRunning() ? guard : null);
         Subscription subscription = container.register(subscriber.recordingFailures(streamRequest), message -> {
-            subscriber.failedReads().reset();
+            subscriber.forgetErrors();
             try {
                 handle(listener, message);
             } catch (Error fatal) {
@@ -145,7 +145,7 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
     }
 
     /** Installs the guard, so that entries are handled only while the lease is held. */
-    void follow(ListenerContainer follower) {
+    void follow(RedisStreamContainer follower) {
         guard = follower;
     }
 

@@ -5,6 +5,7 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import java.util.Collection;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -15,6 +16,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
@@ -41,9 +43,12 @@ final class LeaseRedisListenersAutoConfiguration {
                 context.getBeansOfType(RedisMessageListenerContainer.class, false, false);
         Map<String, StreamMessageListenerContainer> streams =
                 context.getBeansOfType(StreamMessageListenerContainer.class, false, false);
+        Collection<RedisConnectionFactory> factories = context.getBeansOfType(
+                        RedisConnectionFactory.class, false, false)
+                .values();
         return () -> Stream.concat(
                 channels.entrySet().stream().map(bean -> new RedisChannelContainer(bean.getKey(), bean.getValue())),
                 streams.entrySet().stream()
-                        .map(bean -> RedisStreamContainer.of(bean.getKey(), bean.getValue(), runtime)));
+                        .map(bean -> RedisStreamContainer.of(bean.getKey(), bean.getValue(), runtime, factories)));
     }
 }

@@ -1,28 +1,47 @@
 package io.leasehold.spring.redis;
 
+import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import java.util.Collection;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 
 /** A container of Redis streams with the guard in front of its subscriptions. */
 final class RedisStreamContainer extends ListenerContainer implements ListenerOwner {
+    private static final Logger LOG = LoggerFactory.getLogger(RedisStreamContainer.class);
+
     private final GuardedStreamMessageListenerContainer<?, ?> container;
     private final LeaseRuntime runtime;
+    private final Collection<RedisConnectionFactory> factories;
+    private final AtomicBoolean warned = new AtomicBoolean();
 
     private RedisStreamContainer(
-            String name, GuardedStreamMessageListenerContainer<?, ?> container, LeaseRuntime runtime) {
+            String name,
+            GuardedStreamMessageListenerContainer<?, ?> container,
+            LeaseRuntime runtime,
+            Collection<RedisConnectionFactory> factories) {
         super(name, container);
         this.container = container;
         this.runtime = runtime;
+        this.factories = factories;
     }
 
-    static ListenerContainer of(String name, StreamMessageListenerContainer<?, ?> container, LeaseRuntime runtime) {
+    static ListenerContainer of(
+            String name,
+            StreamMessageListenerContainer<?, ?> container,
+            LeaseRuntime runtime,
+            Collection<RedisConnectionFactory> factories) {
         return container instanceof GuardedStreamMessageListenerContainer<?, ?> guarded
-                ? new RedisStreamContainer(name, guarded, runtime)
-                : new ListenerContainer(name, container);
+                ? new RedisStreamContainer(name, guarded, runtime, factories)
+                : new Unguarded(name, container);
     }
 
     @Override
@@ -38,6 +57,35 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
     @Override
     protected boolean isDisconnected() {
         return container.isDisconnected(runtime.nowNs(), lease().settings().ttl());
+    }
+
+    /** The open read is repeated if the connection returns, and Redis doesn't deliver its refused entries again. */
+    @Override
+    public boolean guardsAllWork() {
+        return false;
+    }
+
+    void warnOfTimeouts() {
+        if (!warned.getAndSet(true)) {
+            LOG.warn(
+                    "Listener {}: the reads of a Redis stream keep timing out. Check that spring.data.redis.timeout is"
+                            + " above the container's pollTimeout (2 s by default). It also has to be below {}, or"
+                            + " a lost connection doesn't move the lease",
+                    name(),
+                    LeaseClock.seconds(lease().settings().ttl().toNanos() / 2));
+        }
+    }
+
+    /** Pings through all factory beans, because the container doesn't expose its own. Blocks up to their timeouts. */
+    boolean serversAnswer() {
+        for (RedisConnectionFactory factory : factories) {
+            try (RedisConnection connection = factory.getConnection()) {
+                connection.ping();
+            } catch (RuntimeException e) {
+                return false;
+            }
+        }
+        return !factories.isEmpty();
     }
 
     @Override
@@ -62,5 +110,24 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
     protected int inFlight() {
         int handled = super.inFlight();
         return container.isRunning() ? handled : Math.max(handled, container.activeSubscriptions());
+    }
+
+    private static final class Unguarded extends ListenerContainer {
+        private boolean warned;
+
+        Unguarded(String name, StreamMessageListenerContainer<?, ?> container) {
+            super(name, container);
+        }
+
+        @Override
+        protected void holdBack() {
+            if (!warned) {
+                warned = true;
+                LOG.warn(
+                        "Listener {} follows the lease, but can handle entries after the release, and its failures"
+                                + " aren't noticed. Wrap it with GuardedStreamMessageListenerContainer.of(container)",
+                        name());
+            }
+        }
     }
 }

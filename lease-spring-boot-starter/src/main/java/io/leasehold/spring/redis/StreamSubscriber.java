@@ -1,6 +1,10 @@
 package io.leasehold.spring.redis;
 
+import io.leasehold.internal.Causes;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.ConsumerStreamReadRequest;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequest;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequestBuilder;
@@ -9,10 +13,14 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 final class StreamSubscriber {
     private final Object listener;
     private final FailedReads failedReads = new FailedReads();
+    private final Supplier<@Nullable RedisStreamContainer> guard;
+    private final AtomicBoolean timedOut = new AtomicBoolean();
     private volatile @Nullable String failure;
 
-    StreamSubscriber(Object listener) {
+    /** @param guard returns null unless the container runs and follows a lease */
+    StreamSubscriber(Object listener, Supplier<@Nullable RedisStreamContainer> guard) {
         this.listener = listener;
+        this.guard = guard;
     }
 
     Object listener() {
@@ -35,7 +43,27 @@ final class StreamSubscriber {
 
     void reset() {
         failure = null;
+        forgetErrors();
+    }
+
+    void forgetErrors() {
+        timedOut.set(false);
         failedReads.reset();
+    }
+
+    /** Each read of an idle stream times out unless the client's timeout exceeds the poll's, so a timeout proves no outage. */
+    private void ignored(Throwable error) {
+        failedReads.record(error);
+        RedisStreamContainer current = guard.get();
+        if (current != null && Causes.rootType(error).contains("Timeout") && timedOut.getAndSet(true)) {
+            current.warnOfTimeouts();
+            if (error instanceof QueryTimeoutException && current.serversAnswer()) {
+                failedReads.reset();
+            } else {
+                // The ping may have taken as long as a read.
+                failedReads.record(error);
+            }
+        }
     }
 
     /**
@@ -54,7 +82,7 @@ final class StreamSubscriber {
                     if (cancels) {
                         failed(error);
                     } else {
-                        failedReads.record(error);
+                        ignored(error);
                     }
                     return cancels;
                 })

@@ -2,7 +2,6 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -20,13 +19,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * thread: in one of another manager around it, or in one that has ended and still runs its callbacks.
  */
 final class TransactionStack {
-
-    /** A broker's transaction has no rows. After a rollback, the broker redelivers the message. */
-    private static final List<String> BROKERS = List.of(
-            "org.springframework.amqp.",
-            "org.springframework.jms.",
-            "org.springframework.kafka.",
-            "org.springframework.pulsar.");
 
     private static final ThreadLocal<@Nullable Frame> INNERMOST = new ThreadLocal<>();
 
@@ -56,8 +48,7 @@ final class TransactionStack {
         Map<Object, Object> resources = new HashMap<>(TransactionSynchronizationManager.getResourceMap());
         resources.values().removeIf(resource -> !(resource instanceof ResourceHolder));
         frames().forEach(outer -> resources.entrySet().removeAll(outer.resources.entrySet()));
-        boolean writesRows = !status.isReadOnly()
-                && BROKERS.stream().noneMatch(transaction.getClass().getName()::startsWith);
+        boolean writesRows = !status.isReadOnly() && !ThreadTransaction.isOfBroker(transaction);
         push(
                 new CurrentTransaction(transaction, enclosing(transaction instanceof JtaTransactionObject)),
                 resources,

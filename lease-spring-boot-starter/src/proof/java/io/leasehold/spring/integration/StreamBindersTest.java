@@ -10,19 +10,12 @@ import io.leasehold.state.StateFenceException;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.amqp.rabbit.listener.MessageListenerContainer;
-import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cloud.stream.config.ListenerContainerCustomizer;
 import org.springframework.cloud.stream.function.StreamBridge;
@@ -87,24 +80,6 @@ class StreamBindersTest {
         }
     }
 
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aRabbitBindingWarnsThatItRepeatsAMessageAfterItsShutdownTimeout(CapturedOutput output) {
-        try (MessagingInstance leader = start("rabbit", 1, ShortShutdown.class);
-                MessagingInstance standby = start("rabbit", 1, ShortShutdown.class)) {
-            assertThat(output).contains("shutdownTimeout", "ListenerContainerCustomizer");
-            publish(leader, standby);
-
-            leader.replica().lease().stepDown();
-            await().until(leader.replica().context().getBean(ShortShutdown.class)::hasStopped);
-            leader.work().proceed();
-
-            await().until(() -> standby.work().stored.size() == ORDERS.size());
-            assertThat(leader.work().stored).containsExactly("a");
-            assertThat(standby.work().stored).containsExactlyInAnyOrderElementsOf(ORDERS);
-        }
-    }
-
     private static void publish(MessagingInstance leader, MessagingInstance sender) {
         sender.work().proceed();
         ORDERS.forEach(order -> send(sender, order));
@@ -117,15 +92,11 @@ class StreamBindersTest {
     }
 
     private MessagingInstance start(String binder, int attempts) {
-        return start(binder, attempts, StopImmediately.class);
-    }
-
-    private MessagingInstance start(String binder, int attempts, Class<?> customizer) {
         String stream = "spring.cloud.stream.";
         String input = "bindings.orders-in-0.";
         return MessagingInstance.start(
                 store,
-                List.of(MessagingBeans.StreamFunction.class, customizer),
+                List.of(MessagingBeans.StreamFunction.class, StopImmediately.class),
                 context -> TestPropertyValues.of(
                                 "lease.listeners=orders-in-0",
                                 "lease.retry-delay=10ms",
@@ -142,21 +113,6 @@ class StreamBindersTest {
                                 stream + "rabbit." + input + "consumer.auto-bind-dlq=true",
                                 stream + "kafka." + input + "consumer.enable-dlq=true")
                         .applyTo(context));
-    }
-
-    @SuppressWarnings("removal") // The binder ignores a customizer with any other type argument.
-    static class ShortShutdown implements ListenerContainerCustomizer<MessageListenerContainer> {
-        private final CompletableFuture<MessageListenerContainer> configured = new CompletableFuture<>();
-
-        @Override
-        public void configure(MessageListenerContainer container, String destination, String group) {
-            ((SimpleMessageListenerContainer) container).setShutdownTimeout(1);
-            configured.complete(container);
-        }
-
-        boolean hasStopped() {
-            return configured.isDone() && !configured.join().isRunning();
-        }
     }
 
     static class StopImmediately {

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -197,6 +198,32 @@ class RabbitStopTest {
         Stop.STEP_DOWN.action.accept(replica);
 
         await().until(() -> replica.listeners().stage() == Stage.HELD_BACK);
+    }
+
+    /** A refusal closes its channel, which can be before the container has cancelled that consumer. */
+    @Tag("full")
+    @Test
+    void aDirectContainerStopsWhileItsMessagesAreRefused() {
+        publish(1);
+        CompletableFuture<Boolean> mayCancel = new CompletableFuture<>();
+        DirectMessageListenerContainer container = new DirectMessageListenerContainer() {
+            @Override
+            protected void shutdownAndWaitOrCallback(@Nullable Runnable callback) {
+                mayCancel.join();
+                super.shutdownAndWaitOrCallback(callback);
+            }
+        };
+        container.setMonitorInterval(Duration.ofHours(1).toMillis());
+        Replica replica = start(container, "spring.lifecycle.timeout-per-shutdown-phase=5m");
+        awaitWork(replica);
+
+        Stop.STEP_DOWN.action.accept(replica);
+        await().until(() -> !container.isActive());
+        proceed.completeExceptionally(new IllegalStateException("gives up"));
+        await().until(() -> replica.listeners().inFlight() == 0);
+        mayCancel.complete(true);
+
+        await().until(() -> !container.isRunning());
     }
 
     private void awaitWork(Replica replica) {

@@ -1,5 +1,8 @@
 package io.leasehold.spring.redis;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.spring.support.ListeningReplica;
 import io.leasehold.spring.support.LostSourceContract;
@@ -8,6 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.RedisConnectionFailureException;
 
 @NullMarked
@@ -33,6 +39,20 @@ class RedisStreamLostSourceTest extends LostSourceContract {
     @Tag("full")
     void theStandbyTakesOverFromASilentSource() {
         theStandbyTakesOverIfTheSourceGoesSilent();
+    }
+
+    @Test
+    @Tag("full")
+    @ExtendWith(OutputCaptureExtension.class)
+    void anIdleStreamWhoseReadsTimeOutIsLeftAloneWithAWarning(CapturedOutput output) {
+        ListeningReplica leader = startLeader((lease, text) -> {}, "default-poll=true");
+
+        assertThatItIsLeftAlone(leader, () -> {
+            int before = REDIS.errors();
+            await().until(() -> REDIS.errors() > before || !leader.lease().isHeld());
+        });
+
+        assertThat(output).containsOnlyOnce("Check that spring.data.redis.timeout");
     }
 
     /** The default of a read request. The container then fails, and is restarted. */

@@ -7,6 +7,7 @@ import io.leasehold.spring.support.RedisProperties;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.springframework.context.ApplicationContext;
@@ -26,6 +27,11 @@ final class RedisStreamTechnology implements ListenerTechnology {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     private final RedisServer server = new RedisServer();
+    private final AtomicInteger errors = new AtomicInteger();
+
+    int errors() {
+        return errors.get();
+    }
 
     int port() {
         return server.port();
@@ -56,13 +62,17 @@ final class RedisStreamTechnology implements ListenerTechnology {
         context.registerBean("orders", StreamMessageListenerContainer.class, () -> {
             GuardedStreamMessageListenerContainer<String, MapRecord<String, String, String>> container =
                     GuardedStreamMessageListenerContainer.of(StreamMessageListenerContainer.create(
-                            context.getBean(RedisConnectionFactory.class), options()));
+                            context.getBean(RedisConnectionFactory.class),
+                            context.getEnvironment().containsProperty("default-poll")
+                                    ? StreamMessageListenerContainerOptions.builder()
+                                            .build()
+                                    : options()));
             String stream = context.getEnvironment().getRequiredProperty("destination");
             boolean cancels = context.getEnvironment().containsProperty("cancel-on-error");
             container.register(
                     StreamReadRequest.builder(StreamOffset.create(stream, ReadOffset.latest()))
                             .cancelOnError(error -> cancels || error instanceof ListenerContract.Fatal)
-                            .errorHandler(RedisStreamTechnology::backOff)
+                            .errorHandler(this::backOff)
                             .build(),
                     entry -> handler.accept(entry.getValue().get("text")));
             return container;
@@ -90,7 +100,8 @@ final class RedisStreamTechnology implements ListenerTechnology {
                 .build();
     }
 
-    private static void backOff(Throwable error) {
+    private void backOff(Throwable error) {
+        errors.incrementAndGet();
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
     }
 }

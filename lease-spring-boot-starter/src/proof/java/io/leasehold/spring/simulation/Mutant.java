@@ -1,7 +1,9 @@
 package io.leasehold.spring.simulation;
 
 import static io.leasehold.spring.simulation.Choice.*;
+import static io.leasehold.spring.simulation.Choice.BYSTANDERS;
 import static io.leasehold.spring.simulation.Choice.CALLS_BY_HAND;
+import static io.leasehold.spring.simulation.Choice.DRAINING_OUTAGE;
 
 import io.leasehold.mutants.MutantSource.Edit;
 import java.util.List;
@@ -196,6 +198,30 @@ enum Mutant {
             Platform.H2,
             List.of(LISTENER, HANG),
             starter("container/ManagedLease", "calls().warnOfHanging();", "")),
+    A_REQUEST_WAITS_WITH_ITS_CONNECTION(
+            "Bystanders",
+            1,
+            Platform.H2,
+            List.of(CRON, STEP_DOWN, BYSTANDERS),
+            starter("leaderonly/JobPermits", "ThreadTransaction.holdsConnection()", "false")),
+    AN_OUTAGE_CUTS_HEALTHY_WORK_OFF(
+            "Bystanders",
+            1,
+            Platform.NO_TRANSACTION,
+            List.of(STREAM, DRAINING_OUTAGE, BYSTANDERS),
+            core(
+                    "internal/term/Term",
+                    "wasForcedByAStore() && isStuck()",
+                    "wasForcedByAStore() && drainTimeoutPassed()")),
+    AN_ACTION_OVERLAPS_ITSELF_ON_A_PARTITION(
+            "Safety",
+            1,
+            Platform.H2,
+            List.of(FOR_EACH, CALLS_BY_HAND),
+            core(
+                    "internal/partition/work/OwnedPartition",
+                    "turns.run(id, () -> runAction(action));",
+                    "runAction(action);")),
     A_RESTART_PAUSES_THE_EXECUTORS_FIRST(
             "Safety",
             1,

@@ -26,6 +26,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -55,6 +56,7 @@ public abstract class ListenerContract {
 
     private final ListenerTechnology technology;
     private final List<ListeningReplica> replicas = new ArrayList<>();
+    private @Nullable BystanderWork bystanders;
     private int destinations;
     private int published;
     private boolean workOutlivesItsTerm;
@@ -103,6 +105,10 @@ public abstract class ListenerContract {
             }
         } finally {
             replicas.clear();
+            if (bystanders != null) {
+                bystanders.close();
+                bystanders = null;
+            }
         }
     }
 
@@ -153,6 +159,7 @@ public abstract class ListenerContract {
 
     @Test
     void aMessageInFlightIsWaitedForBeforeTheRelease() {
+        BystanderWork healthy = addBystanders();
         ListeningReplica first = start((lease, text) -> waitFor(proceed));
         await().until(first.lease()::isHeld);
         ListeningReplica second = start(ListenerContract::finish);
@@ -160,6 +167,7 @@ public abstract class ListenerContract {
         Path term = termOf(first);
         Lease held = first.lease().current().orElseThrow();
 
+        healthy.awaitBegun();
         first.lease().stepDown();
         await().until(() -> first.listeners().stage() == Stage.STOPPING);
         Renewals.awaitSome(first.lease());
@@ -171,7 +179,8 @@ public abstract class ListenerContract {
         handleOneMore(second);
         assertThat(first.received().done()).isEqualTo(first.received().begun());
         assertThat(term).content().contains("\"released\":true");
-        assertThat(first.isIdle()).isTrue();
+        await().until(first::isIdle);
+        healthy.assertThatTheyWereLeftAlone();
     }
 
     @Test
@@ -259,16 +268,19 @@ public abstract class ListenerContract {
 
     @Test
     void closingTheLeaderStopsItsContainerThenReleases() {
+        BystanderWork healthy = addBystanders();
         ListeningReplica first = startLeader();
         ListeningReplica second = start(ListenerContract::finish);
         handleOneMore(first);
         Path term = termOf(first);
 
+        healthy.awaitBegun();
         first.close();
 
         assertThat(first.container().isRunning()).isFalse();
         assertThat(term).content().contains("\"released\":true");
         handleOneMore(second);
+        healthy.assertThatTheyWereLeftAlone();
     }
 
     @Test
@@ -322,14 +334,17 @@ public abstract class ListenerContract {
 
     @Test
     void aListenerThatStepsDownFinishesItsMessageAndHandsOver() {
+        BystanderWork healthy = addBystanders();
         ListeningReplica first = start((lease, text) -> lease.stepDown());
         await().until(first.lease()::isHeld);
         ListeningReplica second = start(ListenerContract::finish);
+        healthy.awaitBegun();
         beginOneMore(first);
 
         handleOneMore(second);
         assertThat(first.received().done()).isEqualTo(first.received().begun());
-        assertThat(first.isIdle()).isTrue();
+        await().until(first::isIdle);
+        healthy.assertThatTheyWereLeftAlone();
     }
 
     @Test
@@ -609,7 +624,7 @@ public abstract class ListenerContract {
         ListeningReplica replica = ListeningReplica.start(
                 technology,
                 work,
-                customizer,
+                bystanders == null ? customizer : customizer.andThen(bystanders::addTo),
                 with(properties, "lease.file.path=" + directory.resolve("lease"), "destination=" + destination()));
         replicas.add(replica);
         return replica;
@@ -659,6 +674,11 @@ public abstract class ListenerContract {
 
     protected final String destination() {
         return getClass().getSimpleName() + "-" + destinations;
+    }
+
+    private BystanderWork addBystanders() {
+        bystanders = new BystanderWork();
+        return bystanders;
     }
 
     private Path termOf(ListeningReplica replica) {

@@ -18,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,7 +35,7 @@ import org.junit.jupiter.api.TestInstance;
 /**
  * A leader whose container has lost its broker is replaced or reported, and a healthy one is left alone. Each of two
  * applications reaches a real broker through a proxy of its own. The leases run on the test clock, and the clients in
- * real time.
+ * real time. {@link BystanderWork} runs beside each outage.
  */
 @NullMarked
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -45,6 +47,7 @@ public abstract class LostSourceContract {
     private final List<ListeningReplica> replicas = new CopyOnWriteArrayList<>();
     private TestClock clock = TestClock.running();
     private LeaseStore store = MemoryStores.lease();
+    private @Nullable BystanderWork bystanders;
     private int destinations;
     private int published;
 
@@ -90,6 +93,10 @@ public abstract class LostSourceContract {
             assertAll(replicas.stream().map(replica -> replica::close));
         } finally {
             replicas.clear();
+            if (bystanders != null) {
+                bystanders.close();
+                bystanders = null;
+            }
         }
     }
 
@@ -101,6 +108,7 @@ public abstract class LostSourceContract {
     @Test
     @Tag("full")
     void anOutageForAllIsReportedAndTheWorkResumesAfterIt() throws IOException {
+        BystanderWork healthy = addBystanders();
         ListeningReplica first = startLeader(ListenerContract::finish);
         ListeningReplica second = start(ListenerContract::finish);
 
@@ -120,6 +128,37 @@ public abstract class LostSourceContract {
             publishOneMore();
             return handled() > before && leaders().anyMatch(leader -> stoppedListeners(leader) == 0);
         });
+        healthy.assertThatTheyWereLeftAlone();
+    }
+
+    @Test
+    @Tag("full")
+    void theOnlyInstanceLeadsAgainWhileItsOldClientCloses() throws IOException {
+        BystanderWork healthy = addBystanders();
+        AtomicBoolean cuts = new AtomicBoolean();
+        // During a message, so that the client is left with an acknowledgement to send.
+        ListeningReplica only = startLeader((lease, text) -> {
+            if (cuts.getAndSet(false)) {
+                routes.get(0).down();
+            }
+        });
+        long first = only.lease().requireEpoch();
+
+        cuts.set(true);
+        publishUntil(() -> !cuts.get());
+        advanceBeyond(first, only);
+        healthy.awaitCronRun();
+        only.lease().stepDown();
+        advanceBeyond(first + 1, only);
+
+        healAll();
+        long before = handled();
+        advanceUntil(() -> {
+            publishOneMore();
+            return handled() > before;
+        });
+        assertThat(only.received().messages()).allMatch(ListeningReplica.Handled::held);
+        healthy.assertThatTheyWereLeftAlone();
     }
 
     @Test
@@ -152,6 +191,7 @@ public abstract class LostSourceContract {
     }
 
     private void theStandbyTakesOverAfter(Runnable fault, String... properties) {
+        BystanderWork healthy = addBystanders();
         ListeningReplica leader = startLeader(ListenerContract::finish, properties);
         Replica.restingAfterAnOffer(leader.context());
         ListeningReplica standby = start(ListenerContract::finish);
@@ -161,6 +201,17 @@ public abstract class LostSourceContract {
 
         assertThat(hasFailed(leader)).isTrue();
         handleOneMore(standby);
+        healthy.assertThatTheyWereLeftAlone();
+    }
+
+    private BystanderWork addBystanders() {
+        bystanders = new BystanderWork();
+        return bystanders;
+    }
+
+    private void advanceBeyond(long epoch, ListeningReplica replica) {
+        advanceUntil(() ->
+                replica.lease().current().filter(term -> term.epoch() > epoch).isPresent());
     }
 
     /** Lets four ttls pass, and runs the action after each step. */
@@ -187,12 +238,17 @@ public abstract class LostSourceContract {
         List<String> all =
                 new ArrayList<>(connectingTo(routes.get(replicas.size()).port()));
         all.addAll(List.of("lease.start-attempts=3", "destination=" + destination()));
+        // The steps of the clock must neither make a job hang nor cut a stop short.
+        all.addAll(List.of("lease.stuck-after=10d", "lease.step-down-timeout=1d"));
         all.addAll(List.of(properties));
         ListeningReplica replica = ListeningReplica.start(
                 technology,
                 work,
                 context -> {
                     clock.applyTo(context);
+                    if (bystanders != null) {
+                        bystanders.addTo(context);
+                    }
                     context.registerBean(LeaseStore.class, () -> store);
                     context.registerBean(MeterRegistry.class, () -> new SimpleMeterRegistry());
                 },
@@ -227,6 +283,9 @@ public abstract class LostSourceContract {
     private void advanceUntil(BooleanSupplier condition) {
         Duration step = TTL.dividedBy(12);
         await().pollInterval(Duration.ofMillis(200)).until(() -> {
+            if (bystanders != null) {
+                bystanders.assertThatTheyWereLeftAlone();
+            }
             if (condition.getAsBoolean()) {
                 return true;
             }

@@ -2,21 +2,30 @@ package io.leasehold.spring.transaction;
 
 import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.autoconfigure.CheckOutput;
+import io.leasehold.spring.support.Replica;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** {@code --lease.check} names connections without a socket timeout, and keeps its exit code. */
 @NullMarked
 @Tag("servers")
+@ExtendWith(OutputCaptureExtension.class)
 class SocketTimeoutCheckTest {
     private final String embedded = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
 
@@ -33,6 +42,28 @@ class SocketTimeoutCheckTest {
                 .contains("exit 0");
         try (var connection = new DriverManagerDataSource(url + "&" + setting).getConnection()) {
             assertThat(connection.getNetworkTimeout()).isEqualTo(20_000);
+        }
+    }
+
+    @Test
+    void anOrdinaryStartLogsTheWarningWithoutWaitingForTheDatabase(CapturedOutput log) throws SQLException {
+        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        DataSource slow = new DriverManagerDataSource(Database.POSTGRESQL.create()) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                started.join();
+                return super.getConnection();
+            }
+        };
+        try (Replica replica = Replica.start(MemoryStores.lease(), context -> {
+            context.registerBean("shop", DataSource.class, () -> slow);
+            context.registerBean("lazy", DataSource.class, () -> slow, bean -> bean.setLazyInit(true));
+        })) {
+            started.complete(true);
+
+            await().untilAsserted(() -> assertThat(log).containsOnlyOnce("DataSource 'shop' have no socket timeout"));
+            assertThat(replica.context().getBeanFactory().containsSingleton("lazy"))
+                    .isFalse();
         }
     }
 

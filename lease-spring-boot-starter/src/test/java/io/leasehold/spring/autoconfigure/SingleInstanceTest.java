@@ -9,6 +9,7 @@ import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseRecord;
@@ -178,6 +179,23 @@ class SingleInstanceTest {
 
         assertThat(store.read().epoch()).isEqualTo(7);
         assertThat(Objects.requireNonNull(store.read().record()).released()).isTrue();
+    }
+
+    @Test
+    void failingWorkIsRetriedWithoutAnOffer() {
+        FakeContainer broken = new FakeContainer("broken").onStart(() -> {
+            throw new IllegalStateException("no broker");
+        });
+        alone().withInitializer(clock::applyTo)
+                .withPropertyValues("lease.listeners=broken", "lease.start-attempts=1")
+                .withBean("broken", FakeContainer.class, () -> broken)
+                .run(context -> {
+                    LeaderLifecycle lifecycle = context.getBean(LeaderLifecycle.class);
+                    clock.advanceUntil(() -> lifecycle.listeners().startFailures() > 3);
+
+                    assertThat(lifecycle.lease().requireEpoch()).isOne();
+                    assertThat(lifecycle.lease().status().phase()).isEqualTo(Phase.HOLDING);
+                });
     }
 
     @Test

@@ -138,7 +138,7 @@ class LeaseHealthTest {
     }
 
     @Test
-    void aLeaderWhoseListenersCannotBeStartedIsDownAndSaysWhy() {
+    void aLeaderWhoseListenersCannotBeStartedIsUnknownAndSaysWhy() {
         container.onStart(() -> {
             throw new IllegalStateException("the queue is missing");
         });
@@ -146,7 +146,8 @@ class LeaseHealthTest {
                 store,
                 context -> TestPropertyValues.of("lease.start-attempts=1000").applyTo(context),
                 container)) {
-            await().until(() -> health(holder).getStatus().equals(Status.DOWN));
+            await().until(() -> holder.listeners().startFailure() != null);
+            assertThat(health(holder).getStatus()).isEqualTo(Status.UNKNOWN);
             assertThat(health(holder).getDetails())
                     .extractingByKey("reason")
                     .asString()

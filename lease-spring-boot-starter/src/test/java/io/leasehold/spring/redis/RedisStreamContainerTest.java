@@ -9,17 +9,25 @@ import static org.mockito.Mockito.when;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.Internals;
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.support.Renewals;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.connection.stream.MapRecord;
 import org.springframework.data.redis.connection.stream.StreamOffset;
 import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
+import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequest;
 import org.springframework.data.redis.stream.Subscription;
 
 /** With a subscription whose thread ends when the test says so. */
@@ -70,6 +78,27 @@ class RedisStreamContainerTest {
             reading.active = false;
             assertThat(standby.listeners().inFlight()).isZero();
         }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aContainerWithoutTheWrapperGetsAWarning(CapturedOutput output) {
+        Streams streams = new Streams(reading);
+        try (Replica replica = Replica.start(
+                store,
+                context -> context.registerBean("orders", StreamMessageListenerContainer.class, () -> streams))) {
+            await().until(() -> replica.listeners().running().contains("orders"));
+
+            assertThat(output).containsOnlyOnce("Wrap it with GuardedStreamMessageListenerContainer");
+        }
+    }
+
+    @Test
+    void anOutageDoesNotLimitTheWaitForTheOpenRead() {
+        ListenerContainer container =
+                RedisStreamContainer.of("orders", guard(new Streams(reading)), LeaseRuntime.SYSTEM, List.of());
+
+        assertThat(Internals.adapterOf(container).isGuarded()).isFalse();
     }
 
     @Test
@@ -137,6 +166,11 @@ class RedisStreamContainerTest {
         @Override
         public void stop() {
             running = false;
+        }
+
+        @Override
+        public boolean isAutoStartup() {
+            return false;
         }
 
         @Override

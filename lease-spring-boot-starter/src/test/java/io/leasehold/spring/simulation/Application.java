@@ -2,6 +2,7 @@ package io.leasehold.spring.simulation;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ScheduledTime;
@@ -56,6 +57,9 @@ final class Application {
         context.register(PatientStores.class, Scheduling.class, Worker.class, Services.class);
         if (scenario.platform().guarantee() != Guarantee.NONE) {
             context.register(Transactions.class);
+        }
+        if (scenario.has(Choice.BYSTANDERS)) {
+            context.register(BystanderWork.class);
         }
         if (scenario.has(Choice.ASYNC)) {
             context.register(Asynchronous.class);

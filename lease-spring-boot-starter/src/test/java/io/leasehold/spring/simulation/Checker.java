@@ -59,6 +59,9 @@ final class Checker {
             }
         }
         checkOffers();
+        if (scenario.has(Choice.BYSTANDERS)) {
+            history.violations.addAll(world.bystanders.violations(new BystanderLimits(history, outcomes)));
+        }
         require(
                 !history.isReported("hasn't finished", 0, history.now)
                         || history.during(Set.of(Choice.HANG, Choice.FREEZE), 0, history.now),
@@ -239,13 +242,13 @@ final class Checker {
     }
 
     private void checkVacancies(Work work) {
-        List<Attempt> ofLease = history.attempts.stream()
-                .filter(attempt -> attempt.work.lease().equals(work.lease()))
-                .toList();
+
         int vacant = 0;
         for (int time = 0; time < history.now; time++) {
-            boolean drains = !outcomes.isQuiet(time) && isRunning(ofLease, time);
-            vacant = history.isLed(work, time) || drains || outcomes.isSevere(time, time) ? 0 : vacant + 1;
+
+            vacant = history.isLed(work, time) || outcomes.drains(work.lease(), time) || outcomes.beginsExpiry(time)
+                    ? 0
+                    : vacant + 1;
             int limit = outcomes.isQuiet(time) ? MAX_OFFER : MAX_VACANCY;
             require(vacant != limit + 1, "Progress: at %d, no instance has led %s for %d s", time, work, vacant);
         }

@@ -25,7 +25,7 @@ enum Choice {
     NESTED(Kind.AROUND),
     NESTED_ON_ANOTHER_THREAD(Kind.AROUND),
     REPEATABLE_READ(Kind.AROUND),
-    /** A controller calls the jobs just before and during their scheduled runs. */
+    /** A controller calls the jobs, and the loop over the partitions, just before and during their scheduled runs. */
     CALLS_BY_HAND(Kind.AROUND),
 
     /** It has a job of its own, and the stream follows it. */
@@ -49,12 +49,18 @@ enum Choice {
     /** One call blocks for longer than its limit. */
     HANG(Kind.EVENT),
     /** The listener's container keeps running without a connection, as a client that reconnects by itself does. */
-    LEADER_LOSES_SOURCE(Kind.EVENT);
+    LEADER_LOSES_SOURCE(Kind.EVENT),
+    /** It lasts past the drain point, and ends before the deadline. */
+    DRAINING_OUTAGE(Kind.EVENT),
+
+    BYSTANDERS(Kind.ALWAYS);
 
     enum Kind {
         WORK,
         AROUND,
-        EVENT
+        EVENT,
+        /** Part of each scenario that comes from a seed. */
+        ALWAYS
     }
 
     final Kind kind;

@@ -50,6 +50,7 @@ final class Instance {
     private final String name;
     private final Group group = new Group();
     private final ExecutorService workers;
+    private final ApplicationThreads threads;
     private final TestClock clock;
     private final ManualScheduler scheduler;
     private final ThreadPoolTaskExecutor jobThreads = new ThreadPoolTaskExecutor();
@@ -89,10 +90,11 @@ final class Instance {
         this.workers = Executors.newCachedThreadPool(factory);
         this.clock = TestClock.stoppedAt(START.plusSeconds(now), workers);
         this.scheduler = new ManualScheduler(schedulerTime());
+        this.threads = new ApplicationThreads(factory, group);
         // Spring stops and interrupts these threads as it does those of its own scheduler.
-        jobThreads.setThreadFactory(factory);
+        jobThreads.setThreadFactory(threads);
         jobThreads.setQueueCapacity(0);
-        asyncThreads.setThreadFactory(factory);
+        asyncThreads.setThreadFactory(threads);
         asyncThreads.setQueueCapacity(0);
         jobThreads.setStrictEarlyShutdown(true);
         jobThreads.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
@@ -101,7 +103,8 @@ final class Instance {
     /** Null on the threads that all instances share. */
     static @Nullable Instance current() {
         Thread thread = Thread.currentThread();
-        return thread.getThreadGroup() instanceof Group own && !thread.getName().startsWith("lease-worker")
+        return ApplicationThreads.groupOf(thread) instanceof Group own
+                        && !thread.getName().startsWith("lease-worker")
                 ? own.owner
                 : null;
     }
@@ -217,27 +220,20 @@ final class Instance {
         while (!gone && jobThreads.isRunning() && scheduler.dispatchNext(jobThreads)) {
             settle.run();
         }
-        if (world.scenario.has(Choice.CALLS_BY_HAND) && isDone() && !gone && context.isActive()) {
-            callJobs(settle);
+        if (isDone() && !gone && context.isActive()) {
+            for (Requests.Request request : Requests.at(now, world.scenario, context)) {
+                threads.newThread(() -> serve(request)).start();
+                settle.run();
+            }
         }
         readMeters();
     }
 
-    private void callJobs(Runnable settle) {
-        if (List.of(1, Work.INITIAL_DELAY - 1, Work.JOB_PERIOD - 1).contains(now % Work.JOB_PERIOD)) {
-            for (Application.Job job :
-                    context.getBeansOfType(Application.Job.class).values()) {
-                workers.execute(() -> call(job));
-                settle.run();
-            }
-        }
-    }
-
-    private void call(Application.Job job) {
+    private void serve(Requests.Request request) {
         try {
-            job.run();
-        } catch (Exception e) {
-            world.history.note(name + " fails a call by hand: " + e);
+            request.run();
+        } catch (Exception | LinkageError e) {
+            world.history.note(name + " fails a request: " + e);
         }
     }
 

@@ -97,7 +97,7 @@ final class Link {
         }
     }
 
-    /** The next commit of this thread succeeds, and then throws. */
+    /** The next commit of this thread succeeds, and then throws, unless a rollback comes first. */
     void loseAnswerToNextCommit() {
         losesAnswer = Thread.currentThread();
     }
@@ -124,6 +124,10 @@ final class Link {
             }
             Session used = unwrap(arguments);
             boolean remote = REQUEST.matcher(name).matches();
+            if (name.matches("rollback|abortTransaction")
+                    && Thread.currentThread().equals(losesAnswer)) {
+                losesAnswer = null;
+            }
             if (remote) {
                 beforeRequest.run();
                 if (down || (used != null && used.cut)) {

@@ -2,9 +2,11 @@ package io.leasehold.spring.simulation;
 
 import io.leasehold.spring.simulation.History.Attempt;
 import io.leasehold.spring.simulation.Platform.Guarantee;
+import io.leasehold.spring.support.Bystanders;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** What has become of each attempt, and what the manual allows to go wrong with it. */
@@ -14,7 +16,7 @@ final class Outcomes {
 
     /** After these, a term can end without a release, and its work can be cut off. */
     private static final Set<Choice> SEVERE =
-            Set.of(Choice.CRASH, Choice.FREEZE, Choice.HASTY_DEPLOY, Choice.LONG_OUTAGE);
+            Set.of(Choice.CRASH, Choice.FREEZE, Choice.HASTY_DEPLOY, Choice.LONG_OUTAGE, Choice.DRAINING_OUTAGE);
 
     /** Only these let work go on after its term. */
     private static final Set<Choice> OUTLIVED = Set.of(Choice.FREEZE, Choice.LONG_OUTAGE);
@@ -27,12 +29,14 @@ final class Outcomes {
 
     private final Scenario scenario;
     private final History history;
+    private final Bystanders bystanders;
     private final Guarantee guarantee;
     private final Set<String> rows;
 
     Outcomes(World world) {
         this.scenario = world.scenario;
         this.history = world.history;
+        this.bystanders = world.bystanders;
         this.guarantee = scenario.platform().guarantee();
         this.rows = Set.copyOf(world.database.committed(""));
     }
@@ -105,13 +109,19 @@ final class Outcomes {
 
     /** Whether only the work or its source may have failed recently. */
     boolean isQuiet(int time) {
-        return Stream.of(SEVERE, MILD, PLANNED)
-                .noneMatch(events -> history.during(events, time - 2 * Checker.MAX_VACANCY, time));
+        // A stop lasts until the long job and a hanging call have ended.
+        int since = IntStream.iterate(time - 2 * Checker.MAX_VACANCY, earlier -> earlier - 1)
+                .dropWhile(earlier ->
+                        bystanders.isLongJobRunning(earlier) || history.during(Set.of(Choice.HANG), earlier, earlier))
+                .findFirst()
+                .orElseThrow();
+        return Stream.of(SEVERE, MILD, PLANNED).noneMatch(events -> history.during(events, since, time));
     }
 
     /** Earlier failing work may have paused the offers, and running calls delay them. */
     boolean mayDelayOffer(int from, int to) {
         return history.during(FAILING, 0, to)
+                || IntStream.rangeClosed(from, to).anyMatch(bystanders::isLongJobRunning)
                 || !isQuiet(from)
                 || !isQuiet(to)
                 || history.during(Set.of(Choice.HANG), from, to)
@@ -119,7 +129,31 @@ final class Outcomes {
     }
 
     boolean mayOverlap(Attempt attempt, Attempt later) {
-        return history.during(OUTLIVED, attempt.begun, later.begun);
+        boolean hangs = later.begun - attempt.begun > attempt.work.duration()
+                && history.during(Set.of(Choice.HANG), attempt.begun, later.begun);
+        return mayOutliveItsTerm(attempt.begun, later.begun)
+                || (hangs && history.during(Set.of(Choice.DRAINING_OUTAGE), attempt.begun, later.begun));
+    }
+
+    boolean mayOutliveItsTerm(int from, int to) {
+        return history.during(OUTLIVED, from, to);
+    }
+
+    /** Whether a hand-over may be waiting for the running work of a lease. */
+    boolean drains(String lease, int time) {
+        boolean runs = (lease.equals(Work.MAIN) && bystanders.isLongJobRunning(time))
+                || history.attempts.stream()
+                        .anyMatch(attempt -> attempt.begun <= time
+                                && time <= attempt.ended
+                                && attempt.work.lease().equals(lease));
+        return runs && !isQuiet(time);
+    }
+
+    /** Whether the standbys may begin to wait for an expiry. One that starts meanwhile has to watch the lease for a whole ttl. */
+    boolean beginsExpiry(int time) {
+        return isSevere(time, time)
+                || (isSevere(time - Checker.MAX_VACANCY, time)
+                        && history.during(Set.of(Choice.DEPLOY, Choice.RESTART), time, time));
     }
 
     /** Whether a term may have ended without a release. */

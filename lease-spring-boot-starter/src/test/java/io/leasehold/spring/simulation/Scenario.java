@@ -24,7 +24,7 @@ record Scenario(long seed, Platform platform, List<Choice> choices) {
         for (Kind kind : Kind.values()) {
             List<Choice> all = new ArrayList<>(Choice.of(kind));
             Collections.shuffle(all, random);
-            choices.addAll(all.subList(0, 1 + random.nextInt(all.size() * 2 / 3)));
+            choices.addAll(kind == Kind.ALWAYS ? all : all.subList(0, 1 + random.nextInt(all.size() * 2 / 3)));
         }
         return new Scenario(seed, platforms.get((int) (seed % platforms.size())), choices);
     }

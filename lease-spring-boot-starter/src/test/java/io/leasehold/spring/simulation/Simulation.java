@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Plays the events of one scenario, a second at a time, and then lets the work catch up. */
@@ -135,6 +136,7 @@ final class Simulation {
             }
             case SHORT_OUTAGE, LONG_OUTAGE ->
                 outage(everywhere ? live() : List.of(leader), event == Choice.LONG_OUTAGE ? 45 : 2);
+            case DRAINING_OUTAGE -> outage(everywhere ? live() : List.of(leader), 21);
             case SOURCE_DOWN -> {
                 world.sourceDown = true;
 
@@ -256,7 +258,8 @@ final class Simulation {
     }
 
     private void noteLeaders() {
-        for (Work work : works) {
+        for (Work work :
+                Stream.concat(works.stream(), Stream.of(Work.BYSTANDERS)).toList()) {
             for (Instance instance : live()) {
                 long epoch = instance.epochFor(work);
                 if (epoch > 0 && instance.isHealthy()) {

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 final class Threads implements AutoCloseable {
     private static final Path TASKS = Path.of("/proc/self/task");
-    private static final Pattern NAME = Pattern.compile("(sim|lease|test-timer)-.*");
+    private static final Pattern NAME = Pattern.compile("(sim|lease|test-timer|ForkJoinPool)-.*");
     private static final ThreadMXBean MANAGEMENT = ManagementFactory.getThreadMXBean();
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -62,7 +62,10 @@ final class Threads implements AutoCloseable {
 
     /** Ends timed waits of Leasehold's own threads, which then read the clock again. Returns whether it has ended any. */
     static boolean wake(ThreadGroup group, Predicate<Thread> isDue) {
-        List<Thread> due = all(group).stream()
+        List<Thread> due = Stream.concat(
+                        all(group).stream(),
+                        ApplicationThreads.all().filter(thread -> group.equals(ApplicationThreads.groupOf(thread))))
+                .distinct()
                 .filter(Threads::waitsInLeasehold)
                 .filter(isDue)
                 .toList();
@@ -96,6 +99,7 @@ final class Threads implements AutoCloseable {
         }
         long usedNs = cpuTimeNs();
         return own.stream().noneMatch(Threads::isRunnable)
+                && ApplicationThreads.all().noneMatch(Threads::isRunnable)
                 && idle.getAsBoolean()
                 && noneIsWoken()
                 && cpuTimeNs() == usedNs

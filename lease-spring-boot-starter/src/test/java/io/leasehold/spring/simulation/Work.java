@@ -14,6 +14,8 @@ record Work(Choice choice, String lease, int partition) {
     static final String PARTITIONED = "parts";
     static final int PARTITIONS = 3;
 
+    static final Work BYSTANDERS = new Work(Choice.BYSTANDERS, MAIN, -1);
+
     /** In seconds, like all times of the simulation. */
     static final int JOB_PERIOD = 60;
 

@@ -1,6 +1,7 @@
 package io.leasehold.spring.simulation;
 
 import io.leasehold.spring.simulation.History.Attempt;
+import io.leasehold.spring.support.Bystanders;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ final class World {
     final Scenario scenario;
     final Platform.Storage database;
     final History history;
+    final Bystanders bystanders;
     final List<Trap> traps = new CopyOnWriteArrayList<>();
     volatile boolean sourceDown;
 
@@ -38,6 +40,7 @@ final class World {
         this.scenario = scenario;
         this.database = database;
         this.history = history;
+        this.bystanders = new Bystanders(() -> Instance.START.plusSeconds(history.now));
     }
 
     /** The items are numbered from 1, and are the same for all feeds. */

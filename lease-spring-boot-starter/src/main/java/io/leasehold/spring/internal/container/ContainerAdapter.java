@@ -34,6 +34,9 @@ public interface ContainerAdapter {
 
     boolean isDisconnected();
 
+    /** Whether its messages are known to pass the gate. Otherwise only the end of its stop shows that they have finished. */
+    boolean isGuarded();
+
     /** See {@link RetryingContainer}. Null for other containers. */
     @Nullable
     String handlerFailure();

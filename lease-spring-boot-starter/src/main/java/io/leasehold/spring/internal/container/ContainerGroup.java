@@ -106,6 +106,14 @@ public final class ContainerGroup implements MessageGate.Group {
                         .allMatch(container -> container.keepsFailing() || container.isHealthy());
     }
 
+    /** Whether work has failed, and each container that doesn't run will be started again. */
+    public boolean isRetrying() {
+        Predicate<ManagedContainer> retried = container ->
+                container.keepsFailing() || container.streaks().anyMatch(streak -> streak.failure() != null);
+        return containers.values().stream().anyMatch(retried)
+                && containers.values().stream().allMatch(retried.or(ManagedContainer::isHealthy));
+    }
+
     Stream<FailureStreak> streaks() {
         return containers.values().stream().flatMap(ManagedContainer::streaks);
     }
@@ -251,7 +259,7 @@ public final class ContainerGroup implements MessageGate.Group {
         stopWithoutLease();
         Predicate<ManagedContainer> busy = container -> !container.isQuiet();
         Waits.pollWhile(() -> !names(busy).isEmpty(), StopTimeouts.containerStop(lease.settings()));
-        List<String> overdue = names(busy);
+        List<String> overdue = names(busy.and(container -> !container.awaitsLostSource()));
         if (!overdue.isEmpty()) {
             LOG.warn(
                     "Lease {}: listeners {} were started on this standby, and didn't stop within the drain timeout."

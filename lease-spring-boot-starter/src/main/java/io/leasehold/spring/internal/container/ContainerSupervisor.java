@@ -98,9 +98,9 @@ final class ContainerSupervisor {
         return !retired && !setup.term.isSurrendering();
     }
 
-    /** Whether a start is in progress, and can be expected to return. */
+    /** Whether a start is in progress that can be expected to return, and that a release would wait for. */
     boolean isStarting() {
-        return state == State.STARTING || state == State.SLOW;
+        return (state == State.STARTING || state == State.SLOW) && !container.awaitsLostSource();
     }
 
     boolean hangs() {
@@ -126,7 +126,7 @@ final class ContainerSupervisor {
     }
 
     private boolean awaitsStart() {
-        return isStarting() || hangs();
+        return state == State.STARTING || state == State.SLOW || hangs();
     }
 
     /** Takes the step that is due after a pause, a start or a timeout. */
@@ -147,7 +147,10 @@ final class ContainerSupervisor {
             state = State.SLOW;
             proceedAfter(sinceNs + TTLS_UNTIL_HANGING * ttlNs - setup.runtime.nowNs());
             String cause = "it did not start within a ttl";
-            report(streak.takesTooLong(subject(), cause), cause, null);
+            String failure = container.awaitsLostSource()
+                    ? streak.keepsFailing(subject() + " still has no connection to its source")
+                    : streak.takesTooLong(subject(), cause);
+            report(failure, cause, null);
         } else if (state == State.SLOW && hasLasted(TTLS_UNTIL_HANGING)) {
             enter(State.HANGING);
             String cause = "it did not start within " + TTLS_UNTIL_HANGING + " times the ttl";
@@ -285,6 +288,11 @@ final class ContainerSupervisor {
     }
 
     private void enter(State next) {
+        if (next == State.CONNECTING) {
+            container.setOutage(new Outage(setup.runtime, ttlNs));
+        } else if (next == State.RUNNING || next == State.HANDLER_FAILS) {
+            container.setOutage(null);
+        }
         state = next;
         sinceNs = setup.runtime.nowNs();
     }

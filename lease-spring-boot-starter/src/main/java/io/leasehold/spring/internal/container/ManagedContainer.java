@@ -28,6 +28,9 @@ final class ManagedContainer {
     private CompletableFuture<Void> currentStop = CompletableFuture.completedFuture(null);
     private boolean stopping;
 
+    /** Null if the container was connected at its last check. One that has counted as a failure lasts until a start succeeds. */
+    private volatile @Nullable Outage outage;
+
     ManagedContainer(ContainerAdapter container, Executor workers, FailureStreak streak) {
         this.container = container;
         this.workers = workers;
@@ -61,6 +64,18 @@ final class ManagedContainer {
 
     boolean isDisconnected() {
         return container.isDisconnected();
+    }
+
+    /** Ignored once a stop is queued, because a client that closes says nothing about its connection. */
+    synchronized void setOutage(@Nullable Outage current) {
+        if (!stopping) {
+            outage = container.isGuarded() ? current : null;
+        }
+    }
+
+    /** Whether a stop or a start is waiting for a source that was lost. Doesn't block. */
+    boolean awaitsLostSource() {
+        return outage != null && !last.isDone();
     }
 
     @Nullable
@@ -117,6 +132,9 @@ final class ManagedContainer {
     synchronized CompletableFuture<Void> start(BooleanSupplier wanted) {
         stopping = false;
         last = then(() -> {
+            if (!streak.isExhausted()) {
+                outage = null;
+            }
             if (wanted.getAsBoolean() && !container.isRunning()) {
                 container.start();
             }
@@ -135,12 +153,21 @@ final class ManagedContainer {
             currentStop.complete(null);
         }
         stopping = true;
+        Outage current = outage;
+        if (current != null) {
+            current.allow(Outage.ORDINARY_STOP);
+        }
         last = then(this::stopNow);
     }
 
-    /** Waits until the container has stopped and handles no message. */
+    /** Waits until the container handles no message, and has stopped. An {@link Outage} limits the wait for the stop. */
     void awaitQuiet() {
-        last.handle((done, failure) -> null).join();
+        CompletableFuture<?> stopped = last.handle((done, failure) -> null);
+        Outage current = outage;
+        if (current != null && !current.awaitStop(stopped, this)) {
+            return;
+        }
+        stopped.join();
         container.awaitQuiet();
         // Other code may have restarted the container. It is stopped again, but that stop doesn't notify this thread.
         Waits.pollWhile(() -> !isQuiet(), Waits.NO_TIMEOUT);

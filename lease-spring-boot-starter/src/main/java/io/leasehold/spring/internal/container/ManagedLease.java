@@ -6,6 +6,7 @@ import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.Accessor;
 import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
@@ -208,6 +209,7 @@ public final class ManagedLease {
     }
 
     public void onAcquired(Lease term) {
+        Terms.of(term).watch(calls());
         acquiredNs = runtime.nowNs();
         surrendered = null;
         LeaseRuntime.runWith(context.getClassLoader(), () -> {

@@ -79,7 +79,7 @@ final class TermSupervisor {
 
     /** Doesn't block, and doesn't call the containers. */
     void offerIfDue() {
-        if (term.isSurrendering() || group.streaks().noneMatch(FailureStreak::isExhausted)) {
+        if (term.isSurrendering() || term.isAlone() || group.streaks().noneMatch(FailureStreak::isExhausted)) {
             dueSinceNs = null;
             return;
         }

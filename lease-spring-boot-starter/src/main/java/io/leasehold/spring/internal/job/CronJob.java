@@ -5,7 +5,10 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.TaskScheduler;
@@ -21,9 +24,10 @@ final class CronJob implements ScheduledJob {
     private final FirstTime firstTime;
     private final Clock clock;
 
-    /** The times of the calls that haven't returned. */
+    /** The times of the calls that are postponed or running. */
     private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
 
+    private final AtomicBoolean postponed = new AtomicBoolean();
     private final JobFuture future;
 
     CronJob(JobHistory history, JobTask task, FirstTime firstTime, Clock clock) {
@@ -48,7 +52,7 @@ final class CronJob implements ScheduledJob {
             return;
         }
         AtomicBoolean followed = new AtomicBoolean();
-        future.setNext(time, scheduler.schedule(task.forScheduler(() -> run(time)), context -> {
+        future.setNext(time, scheduler.schedule(task.forScheduler(() -> call(scheduler, time)), context -> {
             if (context.lastScheduledExecution() == null) {
                 return time;
             }
@@ -64,13 +68,33 @@ final class CronJob implements ScheduledJob {
         return future;
     }
 
-    private void run(Instant time) {
-        if (isCancelled()) {
-            return;
+    /** Of the times during the preparation of a term, the first one follows it. Spring would skip the others during a run too. */
+    private void call(TaskScheduler scheduler, Instant time) {
+        CompletableFuture<Void> prepared = task.endOfPreparation();
+        if (prepared == null) {
+            called.add(time);
+            run(time);
+        } else if (!postponed.getAndSet(true)) {
+            called.add(time);
+            CompletableFuture<Void> unused = prepared.thenRun(() -> resume(scheduler, time));
         }
-        called.add(time);
+    }
+
+    private void resume(TaskScheduler scheduler, Instant time) {
+        postponed.set(false);
         try {
-            task.run(new ScheduledRun(history, time, (run, term) -> true, this::isCancelled));
+            Future<?> unused = scheduler.schedule(task.forScheduler(() -> run(time)), time);
+        } catch (RejectedExecutionException shuttingDown) {
+            // The record then shows the time as missed.
+            called.remove(time);
+        }
+    }
+
+    private void run(Instant time) {
+        try {
+            if (!isCancelled()) {
+                task.run(new ScheduledRun(history, time, (run, term) -> true, this::isCancelled));
+            }
         } finally {
             called.remove(time);
         }

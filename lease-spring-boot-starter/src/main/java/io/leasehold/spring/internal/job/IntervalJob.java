@@ -64,8 +64,9 @@ final class IntervalJob implements ScheduledJob {
     }
 
     private void call(long byTimer) {
-        if (!isCancelled()) {
-            noteCall();
+        noteCall();
+        // A preparation is followed by onTerm, which restarts the timer.
+        if (!isCancelled() && task.endOfPreparation() == null) {
             task.run(
                     new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term), this::isCancelled));
         }

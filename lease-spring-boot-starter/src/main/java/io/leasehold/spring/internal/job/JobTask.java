@@ -75,6 +75,12 @@ final class JobTask {
         }
     }
 
+    /** Null unless the listeners of {@code LeadershipAcquired} are running. A call would block the scheduler's thread then. */
+    @Nullable
+    CompletableFuture<Void> endOfPreparation() {
+        return lease.admission().endOfPreparation();
+    }
+
     /** Asks before the advice does, because Spring's task would observe a skipped call as a successful run. */
     private boolean skips(ScheduledRun run) {
         if (isStandby()) {

@@ -33,6 +33,7 @@ final class StoreFailures {
     private boolean fenced;
     private boolean committing;
     private boolean outcomeLost;
+    private boolean rolledBack;
 
     /** @param seesMethod whether {@link #methodBegins()} will be called before the method runs */
     StoreFailures(Lease term, boolean seesMethod) {
@@ -51,14 +52,17 @@ final class StoreFailures {
             term.state().fence();
             fenced = true;
             new Completion().register();
-        } catch (IllegalStateException | StateStoreException notKnownToBeFenced) {
+        } catch (StateStoreException noConnection) {
+            // A JTA transaction begins without a connection, so an outage shows only within the method.
+            new Completion().register();
+        } catch (IllegalStateException notFenced) {
             fenced = false;
         }
     }
 
     /** @param unrecorded whether the store has also failed to record the attempt */
     boolean include(Throwable failure, boolean unrecorded) {
-        if (inTransaction && !fenced) {
+        if (inTransaction && !fenced && !rolledBack) {
             // The record of a transaction on another database doesn't show whether that has committed.
             return false;
         }
@@ -130,6 +134,8 @@ final class StoreFailures {
         @Override
         public void afterCompletion(int status) {
             outcomeLost = status == STATUS_UNKNOWN;
+            // Spring can also report a rollback after a commit whose answer was lost.
+            rolledBack = status == STATUS_ROLLED_BACK && !committing;
         }
     }
 

@@ -2,13 +2,16 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.Lease;
 import io.leasehold.internal.term.Terms;
+import io.leasehold.internal.transaction.HeldConnections;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.LeaderContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,22 +75,38 @@ final class JobPermits {
             return false;
         }
 
-        /** Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first. */
+        /**
+         * Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first, or if
+         * the thread holds a connection and has waited for {@link HeldConnections#LONGEST_WAIT}.
+         */
         boolean acquire(LeaseRuntime runtime) {
             if (!enqueue()) {
                 return true;
             }
             CompletableFuture<Void> ended = Terms.of(term).whenEnded();
-            runtime.awaitEither(granted, ended, LONG_WAIT);
-            if (!granted.isDone() && term.isHeld()) {
+            boolean limited = ThreadTransaction.holdsConnection();
+            await(runtime.either(granted, ended, limited ? HeldConnections.LONGEST_WAIT : LONG_WAIT));
+            if (!limited && !granted.isDone() && term.isHeld()) {
                 LOG.warn(
                         "{}: a call of the job {} has waited a minute for its previous run, and keeps waiting. If that"
                                 + " run needs a lock or a result of the caller, neither can finish",
                         term,
                         method);
-                CompletableFuture.anyOf(granted, ended).join();
+                await(CompletableFuture.anyOf(granted, ended));
             }
-            return term.isHeld();
+            return granted.isDone() && term.isHeld();
+        }
+
+        private void await(CompletableFuture<?> signal) {
+            try {
+                signal.get();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IllegalStateException(
+                        "The call of the job " + method + " was interrupted before its turn", e);
+            } catch (ExecutionException e) {
+                throw new IllegalStateException(e);
+            }
         }
 
         /** Returns whether the call has to wait. */

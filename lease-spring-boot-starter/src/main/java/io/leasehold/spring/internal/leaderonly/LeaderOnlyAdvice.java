@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -23,8 +22,6 @@ import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
@@ -41,7 +38,6 @@ public final class LeaderOnlyAdvice {
     /** An attribute of an invocation, which passes through {@code @Async}. */
     private record Queued(Caller caller, Runnable dequeue) {}
 
-    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
     private static final String QUEUED = Queued.class.getName();
 
     private final LeaderOnlyRegistry registry;
@@ -49,7 +45,7 @@ public final class LeaderOnlyAdvice {
     private final JobPermits permits = new JobPermits();
     private final ChannelMessages channelMessages = new ChannelMessages();
     private final Map<LeaderOnlyMethod, Boolean> exclusive = new ConcurrentHashMap<>();
-    private final Set<LeaderOnlyMethod> warned = ConcurrentHashMap.newKeySet();
+    private final SkippedCalls skipped = new SkippedCalls();
     private final Advisor lastCheck = new DefaultPointcutAdvisor(
             new Methods(method -> method.isAdvised() || (method.annotation() != null && method.isListener())),
             (MethodInterceptor) this::checkAgain);
@@ -120,7 +116,18 @@ public final class LeaderOnlyAdvice {
     private @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LeaderOnlyMethod annotated = methodOf(invocation);
         LeaseWork lease = leases.resolve(annotated);
-        if (!begin(invocation, annotated, lease)) {
+        Queued queued =
+                invocation instanceof ProxyMethodInvocation call ? (Queued) call.getUserAttribute(QUEUED) : null;
+        Caller caller = queued == null ? callerOf(invocation, annotated, lease) : queued.caller;
+        // A call of other work is never skipped, or that work would be acknowledged without it.
+        boolean nested = caller == Caller.WORK
+                || queued != null
+                || LeaderContext.current().isAtWork();
+        if (!begin(caller, queued, annotated, lease)) {
+            if (nested) {
+                throw notHeld(annotated);
+            }
+            skipped.onStandby(annotated, lease, caller == Caller.SCHEDULER);
             return skip(invocation);
         }
         try {
@@ -129,7 +136,7 @@ public final class LeaderOnlyAdvice {
                 CutOff.noteCallersTransaction(invocation);
             }
             if (exclusive.computeIfAbsent(annotated, LeaderOnlyMethod::isExclusive)) {
-                return runAlone(term, invocation, annotated, lease);
+                return runAlone(term, invocation, annotated, nested);
             }
             return channelMessages.arriveAt(annotated)
                     ? channelMessages.handle(invocation, annotated, lease)
@@ -140,22 +147,32 @@ public final class LeaderOnlyAdvice {
     }
 
     private @Nullable Object runAlone(
-            Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease) throws Throwable {
+            Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, boolean nested) throws Throwable {
+        LeaseWork lease = leases.resolve(annotated);
         ScheduledRun run = ScheduledRun.of(invocation);
         JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated);
+        boolean acquired = false;
         try {
-            if (run == null || run.waitsForOtherRun()) {
-                if (!permit.acquire(lease.runtime())) {
-                    throw notHeld(annotated);
-                }
-            } else if (!permit.tryAcquire(run::yieldTo)) {
+            boolean yields = run != null && !run.waitsForOtherRun();
+            acquired =
+                    yields ? permit.tryAcquire(Objects.requireNonNull(run)::yieldTo) : permit.acquire(lease.runtime());
+            if (acquired) {
+                return run(term, invocation);
+            } else if (yields) {
                 lease.admission().countSkippedCall();
-                return skip(invocation);
+            } else if (term.isHeld()) {
+                skipped.withConnection(annotated, lease, nested);
+            } else {
+                throw notHeld(annotated);
             }
-            return run(term, invocation);
+            return skip(invocation);
         } finally {
-            // If the caller has a transaction, the run's rows and its checkpoint haven't committed yet.
-            ThreadTransaction.afterWriting(permit::release);
+            if (acquired) {
+                // If the caller has a transaction, the run's rows and its checkpoint haven't committed yet.
+                ThreadTransaction.afterWriting(permit::release);
+            } else {
+                permit.release();
+            }
         }
     }
 
@@ -170,35 +187,14 @@ public final class LeaderOnlyAdvice {
         return run.isObsolete(term) ? skip(invocation) : run.attempt(term, invocation, checksAgain);
     }
 
-    /** Returns false if the call is skipped. A call of other work throws instead, or that work would be acknowledged without it. */
-    private boolean begin(MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease) {
-        Queued queued =
-                invocation instanceof ProxyMethodInvocation call ? (Queued) call.getUserAttribute(QUEUED) : null;
-        Caller caller = queued == null ? callerOf(invocation, annotated, lease) : queued.caller;
+    private boolean begin(Caller caller, @Nullable Queued queued, LeaderOnlyMethod annotated, LeaseWork lease) {
         try {
-            if (lease.admission().beginCall(caller, annotated, registry.limitOf(annotated))) {
-                return true;
-            }
+            return lease.admission().beginCall(caller, annotated, registry.limitOf(annotated));
         } finally {
             if (queued != null) {
                 queued.dequeue.run();
             }
         }
-        if (caller == Caller.WORK || queued != null || LeaderContext.current().isAtWork()) {
-            throw notHeld(annotated);
-        }
-        lease.admission().countSkippedCall();
-        annotated.requireSkippable();
-        if (caller != Caller.SCHEDULER && warned.add(annotated)) {
-            LOG.warn(
-                    "The @LeaderOnly method {} was skipped, because this instance isn't the active leader of '{}'. The"
-                            + " call is lost unless the leader makes it too. Call it from a @LeaderOnly job or listener, a"
-                            + " task wrapped with ListenerContainer.partOfWork, or a listener of LeadershipAcquired. This"
-                            + " is logged once for each method",
-                    annotated,
-                    lease.name());
-        }
-        return false;
     }
 
     private Caller callerOf(MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease) {

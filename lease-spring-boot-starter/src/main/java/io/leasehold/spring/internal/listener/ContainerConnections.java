@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.listener;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationContext;
 
 /**
  * Knows whether the listener containers of one technology are connected. It serves the Spring Integration endpoints
@@ -22,4 +23,9 @@ public interface ContainerConnections {
 
     /** Whether a running container has lost its broker. False if that isn't known. Doesn't block. */
     boolean isDisconnected(Object container);
+
+    /** Returns null if a running container of this technology needs no help to stop. */
+    default @Nullable EndpointStop stopOf(Object container, ApplicationContext context) {
+        return null;
+    }
 }

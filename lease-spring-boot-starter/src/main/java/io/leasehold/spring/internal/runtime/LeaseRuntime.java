@@ -94,12 +94,11 @@ public record LeaseRuntime(LeaseClock clock, Executor workers, Timer timer) {
         new Repetition(this, task, interval, until).run();
     }
 
-    /** Waits for the first of two signals, or for the timeout. An interrupt doesn't end the wait, and its flag stays set. */
-    public void awaitEither(CompletableFuture<?> first, CompletableFuture<?> second, Duration timeout) {
-        CompletableFuture<Object> any = CompletableFuture.anyOf(first, second);
-        Future<?> alarm = timer.schedule(() -> any.complete(null), timeout.toNanos());
-        any.join();
-        alarm.cancel(false);
+    /** Completes with the first of two signals, or after the timeout. */
+    public CompletableFuture<?> either(CompletableFuture<?> first, CompletableFuture<?> second, Duration timeout) {
+        CompletableFuture<Void> timedOut = new CompletableFuture<>();
+        Future<?> alarm = timer.schedule(() -> timedOut.complete(null), timeout.toNanos());
+        return CompletableFuture.anyOf(first, second, timedOut).thenRun(() -> alarm.cancel(false));
     }
 
     /** All other threads of the starter are daemons, and a standby may have no thread of its own that keeps it running. */

@@ -202,11 +202,15 @@ final class StreamReading implements LeaderStream.Reading {
         if (!events.tryBegin()) {
             throw ended();
         }
-        eventLock.lock();
+        // A thread in a transaction doesn't wait, because the running event may need its locks.
+        boolean refused = eventLock.isHeldByCurrentThread() || ThreadTransaction.isActive();
+        if (!refused) {
+            eventLock.lock();
+        }
         try {
             requireOpen();
             markActive();
-            if (eventLock.getHoldCount() > 1 || ThreadTransaction.isActive()) {
+            if (refused) {
                 throw new IllegalStateException("The position can't be changed within a transaction or another event."
                         + " Remove @Transactional from read() and its class: handle() begins the transaction");
             }
@@ -216,7 +220,9 @@ final class StreamReading implements LeaderStream.Reading {
             end(End.EVENT_FAILED, failure);
             throw failure;
         } finally {
-            eventLock.unlock();
+            if (!refused) {
+                eventLock.unlock();
+            }
             events.end();
         }
     }

@@ -1,5 +1,7 @@
 package io.leasehold.spring.internal.transaction;
 
+import java.util.Collection;
+import java.util.List;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -14,7 +16,34 @@ public final class ThreadTransaction {
             "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
             ThreadTransaction.class.getClassLoader());
 
+    private static final List<String> BROKERS = List.of(
+            "org.springframework.amqp.",
+            "org.springframework.jms.",
+            "org.springframework.kafka.",
+            "org.springframework.pulsar.");
+
     private ThreadTransaction() {}
+
+    /** Whether a transaction or a resource is that of a message broker. It has no rows, and a rollback redelivers the message. */
+    public static boolean isOfBroker(Object resource) {
+        return BROKERS.stream().anyMatch(resource.getClass().getName()::startsWith);
+    }
+
+    /**
+     * Whether the thread may hold a database connection: in a transaction, in its callbacks, while it is suspended, or through
+     * open-in-view. JTA binds no resource, and a suspended transaction shows only as a scope without one.
+     */
+    public static boolean holdsConnection() {
+        if (!IS_AVAILABLE) {
+            return false;
+        }
+        Collection<Object> resources =
+                TransactionSynchronizationManager.getResourceMap().values();
+        return !resources.stream().allMatch(ThreadTransaction::isOfBroker)
+                || (TransactionSynchronizationManager.isActualTransactionActive()
+                        ? resources.isEmpty()
+                        : TransactionSynchronizationManager.isSynchronizationActive());
+    }
 
     /** Whether there is one that is synchronized with the thread, so that a commit of the state would join it. */
     public static boolean isActive() {

@@ -104,6 +104,11 @@ public final class Admission {
         return latest != null && latest.isOpen() ? latest : null;
     }
 
+    /** See {@link TermPreparation#end()}. */
+    public @Nullable CompletableFuture<Void> endOfPreparation() {
+        return preparation.end();
+    }
+
     /** Whether the latest term drains or has ended. */
     public boolean isEnding() {
         TermWork latest = work;
@@ -252,7 +257,7 @@ public final class Admission {
         if (current.queued() == 0 || !current.term().isHeld()) {
             return begun.isDone();
         }
-        runtime.awaitEither(begun, Terms.of(current.term()).whenEnded(), timeout);
+        runtime.either(begun, Terms.of(current.term()).whenEnded(), timeout).join();
         if (!begun.isDone()) {
             LOG.warn(
                     "{}: {} @Async calls of @LeaderOnly methods haven't begun, and the term ends without them",

@@ -135,10 +135,11 @@ public final class LeaderContext {
     /** Wraps a task so that it is part of the current message, call or work on a partition, on any thread. */
     public static Runnable propagate(Runnable task) {
         LeaderContext from = current();
+        Runnable counted = RunningCalls.propagate(task);
         return () -> {
             LeaderContext outer = current();
             new LeaderContext(from.work, outer.preparedTerm, from.partition == null ? outer.partition : from.partition)
-                    .run(task);
+                    .run(counted);
         };
     }
 

@@ -46,6 +46,13 @@ public final class TermPreparation {
         }
     }
 
+    /** Completes when the running listeners have returned; null if none is running. */
+    @Nullable
+    CompletableFuture<Void> end() {
+        Pending current = pending;
+        return current == null ? null : current.listeners;
+    }
+
     /** Waits for the listeners, and returns whether this thread may work for the term. */
     boolean await() {
         Pending current = pending;
@@ -57,10 +64,11 @@ public final class TermPreparation {
             // The listeners of two leases must not wait for each other.
             return current.term.equals(own);
         }
-        runtime.awaitEither(
-                current.listeners,
-                Terms.of(current.term).whenSurrendering(),
-                timeout.minusNanos(runtime.nowNs() - current.begunNs));
+        runtime.either(
+                        current.listeners,
+                        Terms.of(current.term).whenSurrendering(),
+                        timeout.minusNanos(runtime.nowNs() - current.begunNs))
+                .join();
         boolean prepared = !current.equals(pending);
         if (!prepared && !current.term.isSurrendering() && !current.warned.getAndSet(true)) {
             LOG.warn(

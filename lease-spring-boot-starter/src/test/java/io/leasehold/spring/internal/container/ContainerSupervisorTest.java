@@ -346,7 +346,7 @@ class ContainerSupervisorTest {
     }
 
     @Test
-    void healthIsDownWhileAContainerFails() {
+    void healthIsUnknownWhileAContainerFails() {
         container.onStart(() -> failure.set("permission denied"));
         ListenerSource source = () -> Stream.of(reporting);
         try (Replica replica = Replica.start(MemoryStores.lease(), context -> {
@@ -359,7 +359,7 @@ class ContainerSupervisorTest {
                             .getBean("leaseHealthIndicator", HealthIndicator.class)
                             .health())
                     .extracting("status")
-                    .isEqualTo(Status.DOWN);
+                    .isEqualTo(Status.UNKNOWN);
         }
     }
 

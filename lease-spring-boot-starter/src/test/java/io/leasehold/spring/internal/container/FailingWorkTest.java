@@ -85,7 +85,7 @@ class FailingWorkTest {
         assertThat(lone.lease().counts().surrendered())
                 .containsEntry(SurrenderReason.LISTENER_FAILED, 1L)
                 .containsEntry(SurrenderReason.STEPPED_DOWN, 0L);
-        assertThat(secondsDown.get()).as("less than three probes, 10 s apart").isBetween(1, 19);
+        assertThat(secondsDown.get()).isZero();
         await().until(() -> lone.health().equals(Status.UNKNOWN));
     }
 

@@ -4,14 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.SurrenderReason;
 import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.internal.partition.PartitionWiring;
+import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
+import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
@@ -172,6 +176,42 @@ class HangingWorkTest {
     }
 
     @Test
+    void theCommitsOfATaskCountOnlyIfItIsPartOfTheWork() {
+        Replica replica = start(context -> {});
+        Runnable commit = () -> replica.lease().state().commit("step", "done");
+        Consumer<Runnable> asPart =
+                task -> CompletableFuture.runAsync(ListenerContainer.partOfWork(task), Workers.SHARED)
+                        .join();
+
+        jobs(replica).run(() -> {
+            assertNoHangFor(LIMIT.minus(SECOND));
+            asPart.accept(commit);
+            assertNoHangFor(LIMIT.minus(SECOND));
+            asPart.accept(() -> jobs(replica).run(() -> asPart.accept(commit)));
+            assertNoHangFor(LIMIT.minus(SECOND));
+            CompletableFuture.runAsync(commit, Workers.SHARED).join();
+            assertHangsAfter(SECOND);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aStopThatAStoreForcesIsRenewedUntilTheWorkHangs(Work work) {
+        Replica replica = start(context -> {});
+        Term term = Terms.of(replica.lease().current().orElseThrow());
+
+        perform(work, replica, () -> {
+            term.drain(SurrenderReason.COMMIT_UNKNOWN);
+            clock.advance(LIMIT.minus(SECOND));
+            assertThat(term.drainLimitPassed()).isFalse();
+
+            await().until(() -> replica.events().published().size() == 2);
+            clock.advance(SECOND);
+            await().until(term::drainLimitPassed);
+        });
+    }
+
+    @Test
     void aMethodsOwnLimitAlsoCoversTheMessageThatCallsIt() {
         Replica replica = start(context -> {});
 
@@ -249,6 +289,30 @@ class HangingWorkTest {
 
             assertThat(gauge("lease.calls.hanging")).isEqualTo(1);
             assertThat(gauge("lease.calls.oldest")).isPositive();
+            released.complete(true);
+            done.join();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aTransactionDoesNotWaitLongForItsTurnOnAPartition() {
+        try (PartitionedApplication application = PartitionedApplication.start(
+                PartitionedApplication.newDatabase(), new PartitionedApplication.Work(), "lease.stuck-after=1h")) {
+            application.awaitHeld(2);
+            Consumer<Boolean> send = blocks -> application.partitions().forEach(partition -> {
+                if (blocks) {
+                    waitForTheServer();
+                }
+            });
+            CompletableFuture<Void> done = inBackground(() -> send.accept(true));
+
+            assertThatThrownBy(() -> application
+                            .context()
+                            .getBean(TransactionTemplate.class)
+                            .executeWithoutResult(status -> send.accept(false)))
+                    .hasMessageContaining("has stopped waiting");
+
             released.complete(true);
             done.join();
         }

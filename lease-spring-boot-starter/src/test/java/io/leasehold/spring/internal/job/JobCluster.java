@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -59,6 +60,7 @@ public final class JobCluster implements AutoCloseable {
     private final List<ConfigurableApplicationContext> contexts = new ArrayList<>();
     private final List<Instant> attempts = new CopyOnWriteArrayList<>();
     private final List<String> properties = new ArrayList<>();
+    private Supplier<TestClock> leaseClocks = TestClock::running;
     private volatile Step step = () -> {};
 
     public interface Step {
@@ -97,6 +99,11 @@ public final class JobCluster implements AutoCloseable {
     /** Applies to the instances that start later. */
     public void set(String... more) {
         properties.addAll(List.of(more));
+    }
+
+    /** Lets no wait of the instances that start later end by itself. */
+    void stopLeaseClocks() {
+        leaseClocks = TestClock::stopped;
     }
 
     /** Sets what each run does after its insert. */
@@ -165,7 +172,7 @@ public final class JobCluster implements AutoCloseable {
                         "spring.datasource.url=" + url)
                 .and(properties)
                 .applyTo(context);
-        context.registerBean(TestClock.class, TestClock::running);
+        context.registerBean(TestClock.class, leaseClocks);
         context.registerBean(Work.class, () -> new Work(context.getBean(DataSource.class)));
         context.registerBean("job", beans[0]);
         List.of(beans).subList(1, beans.length).forEach(context::register);

@@ -422,6 +422,22 @@ class OverlapTest {
     }
 
     @Test
+    void aCallerWithAConnectionGetsItsTurnAfterAShortRun() throws Exception {
+        cluster.stopLeaseClocks();
+        Instance leader = cluster.lead("01 01:30", Cron.class);
+        TransactionTemplate transactions = leader.context().getBean(TransactionTemplate.class);
+        Future<Boolean> first = hold(job(leader));
+        Future<Boolean> second = enqueue(
+                () -> transactions.executeWithoutResult(status -> job(leader).run()));
+
+        leader.context().getBean(TestClock.class).advance(Duration.ofMillis(900));
+        finish(first);
+        finish(second);
+
+        assertThat(cluster.runs()).hasSize(2);
+    }
+
+    @Test
     void aLongWaitIsReported(CapturedOutput log) throws Exception {
         Instance leader = cluster.lead("01 01:30", Cron.class);
         Future<Boolean> first = hold(job(leader));
@@ -451,6 +467,7 @@ class OverlapTest {
 
     @Test
     void ofTwoTransactionsThatWaitForEachOthersJobOneFails() {
+        cluster.stopLeaseClocks();
         Instance leader = cluster.lead("01 01:30", Cron.class, Rate.class);
         Job other = leader.context().getBean(Rate.class);
         TransactionTemplate transactions = leader.context().getBean(TransactionTemplate.class);

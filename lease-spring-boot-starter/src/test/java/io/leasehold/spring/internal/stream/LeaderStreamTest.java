@@ -282,7 +282,7 @@ class LeaderStreamTest {
     }
 
     @Test
-    void aFailingStreamIsDownWhileItWaitsToReconnect() {
+    void aFailingStreamIsUnknownWhileItWaitsToReconnect() {
         Source source = new Source();
         application(source)
                 .withPropertyValues("lease.renew-interval=10m", "lease.retry-delay=5m")
@@ -296,7 +296,7 @@ class LeaderStreamTest {
                             .hasMessageContaining("insert");
 
                     await().until(() ->
-                            Objects.requireNonNull(health.health()).getStatus().equals(Status.DOWN));
+                            Objects.requireNonNull(health.health()).getStatus().equals(Status.UNKNOWN));
                     assertThat(listeners(context).startFailure()).contains("stream orders failed, attempt 1 of 5");
                     assertThat(listeners(context).startFailures()).isOne();
                     assertThat(orders()).isEmpty();

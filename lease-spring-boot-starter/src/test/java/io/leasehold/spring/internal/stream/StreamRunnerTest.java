@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -36,6 +37,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Drives one stream with a clock that moves by hand. The test thread plays the source's callback. */
 @NullMarked
@@ -573,6 +577,24 @@ class StreamRunnerTest {
 
         assertThat(first.open.join()).isFalse();
         assertThat(connection()).isNotEqualTo(first);
+    }
+
+    @Test
+    void anEventInATransactionIsRefusedWithoutWaitingForTheRunningOne() throws Exception {
+        start(blocking);
+        Reading reading = connection().reading;
+        TransactionTemplate transactions =
+                new TransactionTemplate(new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        FutureTask<Boolean> second =
+                new FutureTask<>(() -> transactions.executeWithoutResult(status -> reading.keepAlive("2")), true);
+
+        reading.handle("1", () -> {
+            new Thread(second).start();
+            await().until(second::isDone);
+        });
+
+        assertThatThrownBy(second::get).hasMessageContaining("within a transaction or another event");
+        assertThat(state.entries()).containsValue("1");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -9,12 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * Finds the data sources whose statements would wait forever for a server that has gone silent. The lease has its own
@@ -31,10 +34,20 @@ public final class SocketTimeouts {
 
     private SocketTimeouts() {}
 
+    /** Logs the {@link #warnings} on a worker. Creates no lazy bean. */
+    public static void logLater(ConfigurableListableBeanFactory beans) {
+        for (String name : beans.getBeanNamesForType(DataSource.class, false, false)) {
+            if (beans.containsSingleton(name) && beans.getBean(name) instanceof DataSource found) {
+                boolean unused = LeaseRuntime.SYSTEM.tryRun(
+                        () -> check(name, () -> found).ifPresent(LOG::warn));
+            }
+        }
+    }
+
     /** Returns a warning for each data source that is known to have no timeout. Connects to each one. */
     public static List<String> warnings(ListableBeanFactory beans) {
         return Stream.of(beans.getBeanNamesForType(DataSource.class))
-                .flatMap(name -> missingSetting(name, beans).map(setting -> warning(name, setting)).stream())
+                .flatMap(name -> check(name, () -> beans.getBean(name, DataSource.class)).stream())
                 .toList();
     }
 
@@ -44,10 +57,11 @@ public final class SocketTimeouts {
                 + " your longest statement";
     }
 
-    private static Optional<String> missingSetting(String name, ListableBeanFactory beans) {
+    private static Optional<String> check(String name, Supplier<DataSource> bean) {
         try {
-            DataSource dataSource = beans.getBean(name, DataSource.class);
-            return BoundedCall.run(() -> missingSetting(dataSource), LIMIT, call -> call.cancel(true));
+            DataSource dataSource = bean.get();
+            return BoundedCall.run(() -> missingSetting(dataSource), LIMIT, call -> call.cancel(true))
+                    .map(setting -> warning(name, setting));
         } catch (BeansException | ExecutionException | TimeoutException e) {
             LOG.debug("Can't read the socket timeout of the DataSource '{}'", name, e);
         } catch (InterruptedException e) {

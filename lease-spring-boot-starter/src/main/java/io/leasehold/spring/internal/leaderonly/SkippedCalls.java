@@ -1,0 +1,45 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.work.LeaseWork;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Counts the skipped calls of {@link LeaderOnly} methods, and warns once for each method and cause. Thread-safe. */
+final class SkippedCalls {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+
+    private final Set<LeaderOnlyMethod> warnedOfStandby = ConcurrentHashMap.newKeySet();
+    private final Set<LeaderOnlyMethod> warnedOfConnection = ConcurrentHashMap.newKeySet();
+
+    void onStandby(LeaderOnlyMethod method, LeaseWork lease, boolean scheduled) {
+        lease.admission().countSkippedCall();
+        method.requireSkippable();
+        if (!scheduled && warnedOfStandby.add(method)) {
+            LOG.warn(
+                    "The @LeaderOnly method {} was skipped, because this instance isn't the active leader of '{}'. The"
+                            + " call is lost unless the leader makes it too. Call it from a @LeaderOnly job or listener, a"
+                            + " task wrapped with ListenerContainer.partOfWork, or a listener of LeadershipAcquired. This"
+                            + " is logged once for each method",
+                    method,
+                    lease.name());
+        }
+    }
+
+    /** @throws IllegalStateException if the call is nested in other work, which must not go on without it */
+    void withConnection(LeaderOnlyMethod method, LeaseWork lease, boolean nested) {
+        String problem = "The job " + method + " is still running, and a caller that may hold a database connection"
+                + " waits for only a second. Call the job outside the transaction and open-in-view, or make it @Async";
+        if (nested) {
+            throw new IllegalStateException(problem);
+        }
+        lease.admission().countSkippedCall();
+        method.requireSkippable();
+        if (warnedOfConnection.add(method)) {
+            LOG.warn("{}. The call was skipped. This is logged once for each method", problem);
+        }
+    }
+}
