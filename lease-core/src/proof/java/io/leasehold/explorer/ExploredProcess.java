@@ -190,13 +190,18 @@ final class ExploredProcess implements Executor {
             broken(Rule.STEPS_RETURN, "a step ended with " + e);
         }
         pastTheLimit = false;
-        if (isSteppingDown()
-                && clock.monotonicNs() < renewUntilNs
-                && inNs > settings.renewInterval().toNanos()) {
+        if (isSteppingDown() && clock.monotonicNs() < renewUntilNs && inNs > longestPauseNs()) {
             broken(Rule.RENEWED_WHILE_THE_WORK_STOPS, "no renewal is due while the work goes on");
         }
         before = null;
         dueAtNs = inNs == Election.NEVER ? Election.NEVER : clock.monotonicNs() + inNs;
+    }
+
+    /** Until the next renewal or its retry. A leader that has stopped renewing still takes a step in each interval. */
+    private long longestPauseNs() {
+        Term term = Objects.requireNonNull(election.term());
+        long dueInNs = settings.renewInterval().toNanos() - clock.elapsedNsSince(term.lastConfirmed());
+        return Math.max(dueInNs, settings.retryDelay().toNanos());
     }
 
     private boolean isSteppingDown() {

@@ -55,7 +55,7 @@ public final class MutantSource {
 
         private Pattern place() {
             return Pattern.compile(
-                    Arrays.stream(shipped.split(" ")).map(Pattern::quote).collect(Collectors.joining("\\s+")));
+                    Arrays.stream(shipped.split(" +")).map(Pattern::quote).collect(Collectors.joining("\\s+")));
         }
     }
 
