@@ -121,7 +121,7 @@ class MessagingInternalsTest {
     void theTransactionObjectOfEachBrokerIsRecognized() {
         ProducerFactory<?, ?> producers = mock();
         when(producers.transactionCapable()).thenReturn(true);
-        List<String> packages = constant("transaction.TransactionStack", "BROKERS");
+        List<String> packages = constant("internal.transaction.ThreadTransaction", "BROKERS");
 
         assertThat(List.<Object>of(
                         new JmsTransactionManager(mock(jakarta.jms.ConnectionFactory.class)),
@@ -132,7 +132,7 @@ class MessagingInternalsTest {
                                 ReflectionTestUtils.<Object>invokeMethod(manager, "doGetTransaction"))
                         .getClass()
                         .getName())
-                .as("Adapt TransactionStack")
+                .as("Adapt ThreadTransaction")
                 .allMatch(type -> packages.stream().anyMatch(type::startsWith));
     }
 }
