@@ -128,7 +128,7 @@ public final class RunningCalls {
         return calls.isEmpty();
     }
 
-    /** Whether a call hangs, and so do all of at least this age. */
+    /** Whether at least one call hangs, and no healthy call has reached this age. */
     public boolean allHang(long ageNs) {
         return hanging() > 0 && calls.stream().allMatch(call -> call.ageNs() < ageNs || call.hangs());
     }

@@ -238,7 +238,8 @@ public final class Partitions implements AutoCloseable {
      *
      * <p>An action runs once at a time on a partition. The partition is skipped while another thread runs the same lambda with the
      * same captured objects. With other objects, the action waits for its turn. It fails with an {@link IllegalStateException} if
-     * that takes as long as a call may before it counts as hanging, or if the thread is interrupted. Lambdas that have captured
+     * the wait exceeds {@code lease.stuck-after}, or if the thread is interrupted. In a Spring transaction, the limit is
+     * one second. Lambdas that have captured
      * different implementations of a functional interface are different actions, and don't wait for each other.
      *
      * @param action the action; it is skipped for a partition whose work has to stop

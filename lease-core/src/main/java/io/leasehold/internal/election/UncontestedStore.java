@@ -10,7 +10,7 @@ public interface UncontestedStore extends LeaseStore {
     /** Whether no other process can claim the lease, and a renewal would get an answer. Must not block. */
     boolean isUncontested();
 
-    /** Whether an offer of the lease would be in vain. It isn't in a test, which stands for one of several instances. */
+    /** Whether no other instance could take an offered lease. False in a test, which simulates one of several. */
     default boolean isAlone() {
         return false;
     }

@@ -68,7 +68,7 @@ final class CronJob implements ScheduledJob {
         return future;
     }
 
-    /** Of the times during the preparation of a term, the first one follows it. Spring would skip the others during a run too. */
+    /** During the preparation of a term, postpones the first call and skips the others, as Spring does during a run. */
     private void call(TaskScheduler scheduler, Instant time) {
         CompletableFuture<Void> prepared = task.endOfPreparation();
         if (prepared == null) {
