@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param lastRunFailed whether that run has thrown an exception or was rolled back
  * @param nextRun when the scheduler calls the job next; null if it doesn't
  * @param running whether the job is running now
- * @param overdue for how long a run has been due without completing; zero while a run is within its interval. A run
+ * @param overdue for how long a run has been due without completing; zero in a pause, and while a run is
+ *     within its interval. A run
  *     may take {@link LeaderOnly#stuckAfter()} longer. Without that limit, a run with a fixed delay may take an hour
  *     longer, or twice as long as the longest recent run on this instance if that is more
  * @param successes the runs that haven't failed

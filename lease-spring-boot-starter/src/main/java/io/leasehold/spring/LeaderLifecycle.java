@@ -6,8 +6,11 @@ import io.leasehold.LeaseListener;
 import io.leasehold.SurrenderReason;
 import io.leasehold.spring.internal.container.LeaseFollowers;
 import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.work.Pauses;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
@@ -35,6 +38,9 @@ public final class LeaderLifecycle
 
     /** Starts after clients and connection factories, and before listener containers. Stops in the reverse order. */
     public static final int PHASE = Integer.MAX_VALUE / 4;
+
+    /** The name that stands for all jobs, streams and listeners of the lease. */
+    public static final String ALL_WORK = Pauses.ALL;
 
     static {
         ManagedLease.ACCESSOR.register(LeaderLifecycle.class, LeaderLifecycle::managed);
@@ -116,6 +122,63 @@ public final class LeaderLifecycle
      */
     public List<JobStatus> jobs() {
         return managed.work().jobs().status();
+    }
+
+    /**
+     * Runs a job on its scheduler, even if it is paused, and doesn't wait for it. If its last scheduled time hasn't
+     * completed, the run is for that time, and completes it. Otherwise it is an extra run for the current time.
+     *
+     * @param name see {@link JobStatus#name()}
+     * @return whether a run follows, and for which time
+     * @throws io.leasehold.NotHolderException if this instance doesn't lead, or its term is beginning or ending
+     * @throws java.util.NoSuchElementException if the name is unknown
+     */
+    public JobRun runJob(String name) {
+        return managed.operations().run(name, null);
+    }
+
+    /**
+     * Does what {@link #runJob(String)} would have done at the given time. It is safe to repeat, because a request whose
+     * run has completed causes no other. The next leader knows that only if the job has a stored record.
+     *
+     * @param name see {@link JobStatus#name()}
+     * @param time the current time, or a past scheduled time
+     * @return whether a run follows, and for which time
+     * @throws IllegalArgumentException if the time is more than a minute ahead, or before 1970
+     */
+    public JobRun runJob(String name, Instant time) {
+        return managed.operations().run(name, time);
+    }
+
+    /**
+     * Pauses work until it is resumed, across restarts and changes of leader. Running work finishes, and this method waits
+     * up to five seconds for it. It is safe to repeat, joins no transaction, and can fail like a commit of the state.
+     *
+     * <p>Not paused: the application's own threads, its event listeners, and its direct calls of {@link LeaderOnly} methods.
+     *
+     * @param name a job, a stream, a listener, or {@link #ALL_WORK}
+     * @return whether the running work has finished
+     * @throws io.leasehold.NotHolderException if this instance doesn't lead, or its term is beginning or ending
+     * @throws java.util.NoSuchElementException if the name is unknown
+     * @throws IllegalStateException if the lease has no state
+     */
+    public boolean pause(String name) {
+        return managed.operations().pause(name);
+    }
+
+    /**
+     * Ends a pause, and doesn't wait for the work to start. It is safe to repeat, and throws as {@link #pause} does.
+     *
+     * @param name the name that was paused; {@link #ALL_WORK} doesn't end the pauses of single names
+     * @return false if the work stays paused because all work is
+     */
+    public boolean resume(String name) {
+        return managed.operations().resume(name);
+    }
+
+    /** {@return when each pause began, by the name that was paused} Empty on a standby. Needs no I/O. */
+    public Map<String, Instant> pauses() {
+        return managed.group().admission().pauses().all();
     }
 
     /**

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param stage what the containers are doing
  * @param since how long they have been in this stage
  * @param running the names of the running containers
- * @param stopped the names of the other containers
+ * @param stopped the names of the other containers, except those that the leader has paused
  * @param inFlight the number of running messages and {@link LeaderOnly} calls
  * @param startFailure why a container could not be started, or failed later; null once all run
  * @param startFailures how often containers could not be started, or failed later, since the application started

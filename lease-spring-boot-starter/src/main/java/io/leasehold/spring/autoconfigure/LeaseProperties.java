@@ -25,7 +25,10 @@ import org.springframework.boot.convert.DurationUnit;
  *     everything.
  * @param candidate Whether this instance may lead and work on partitions. If false, it leaves that work to the other
  *     instances, and the starter doesn't keep its process alive.
- * @param name Name of the lease, shared by all instances of the application. Defaults to spring.application.name.
+ * @param startPaused Whether this instance starts with all jobs, streams and listeners paused, until an operator resumes
+ *     them. It takes no partitions.
+ * @param name Name of the lease, shared by all instances of the application. A rolling update that changes it has two
+ *     leaders. Defaults to spring.application.name.
  * @param holderId Prefix of the id of this process. A random suffix is appended. Defaults to the host name and the
  *     process id.
  * @param store Where the lease is kept. With "none" this instance always leads, without an election.
@@ -70,6 +73,7 @@ import org.springframework.boot.convert.DurationUnit;
 record LeaseProperties(
         @DefaultValue("true") Boolean enabled,
         @DefaultValue("true") boolean candidate,
+        @DefaultValue("false") boolean startPaused,
         @Nullable String name,
         @Nullable String holderId,
         @DefaultValue("file") Store store,

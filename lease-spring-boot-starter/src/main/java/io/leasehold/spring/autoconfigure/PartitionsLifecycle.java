@@ -6,6 +6,8 @@ import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
@@ -13,6 +15,8 @@ import org.springframework.context.event.ApplicationContextEvent;
 
 /** Starts the partitions in the context's last lifecycle phase, and therefore stops them first. */
 class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<ApplicationContextEvent> {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionsLifecycle.class);
+
     final Partitions partitions;
     final ShutdownRenewals renewals;
     private final LeaseRuntime runtime;
@@ -22,7 +26,12 @@ class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<Applica
 
     PartitionsLifecycle(Partitions partitions, ApplicationContext context) {
         this.partitions = partitions;
-        this.candidate = Candidacy.isCandidate(context);
+        this.candidate = Candidacy.isCandidate(context) && !Candidacy.startsPaused(context);
+        if (Candidacy.startsPaused(context)) {
+            LOG.warn(
+                    "Lease {}: partitions can't be resumed, so this instance takes none until it is restarted without lease.start-paused",
+                    partitions.name());
+        }
         this.runtime = LeaseRuntime.of(context);
         this.renewals = new ShutdownRenewals(
                 context,

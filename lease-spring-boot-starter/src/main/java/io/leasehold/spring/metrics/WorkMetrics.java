@@ -6,12 +6,14 @@ import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.stream.StreamStatus;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.spring.internal.work.LeaseWork;
+import io.leasehold.spring.internal.work.Pauses;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -99,6 +101,11 @@ final class WorkMetrics implements MeterBinder, AutoCloseable {
                     Tags tags = ListenerMeters.tags(work.name(), listener);
                     wanted.put(tags, () -> ListenerMeters.register(registry, tags, counts));
                 });
+                for (String name :
+                        ManagedLease.ACCESSOR.get(lifecycle).operations().names()) {
+                    Tags tags = Tags.of("name", work.name(), "work", name);
+                    wanted.put(tags, () -> registerPause(tags, work.admission().pauses(), name));
+                }
             }
             for (Streams source : sources) {
                 for (StreamStatus stream : source.status()) {
@@ -106,6 +113,15 @@ final class WorkMetrics implements MeterBinder, AutoCloseable {
                 }
             }
             return wanted;
+        }
+
+        private MeterGroup<String> registerPause(Tags tags, Pauses pauses, String name) {
+            MeterGroup<String> meters = new MeterGroup<>(registry, tags, name, Optional::empty);
+            meters.duration(
+                    "lease.paused",
+                    "How long the work has been paused; 0 if it isn't, and on a standby",
+                    pauses::durationOf);
+            return meters;
         }
 
         private void reconcile(Map<Tags, Supplier<MeterGroup<?>>> wanted) {

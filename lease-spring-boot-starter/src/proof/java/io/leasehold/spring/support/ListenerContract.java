@@ -10,6 +10,7 @@ import io.leasehold.Lease;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenersStatus.Stage;
@@ -180,6 +181,39 @@ public abstract class ListenerContract {
         assertThat(first.received().done()).isEqualTo(first.received().begun());
         assertThat(term).content().contains("\"released\":true");
         await().until(first::isIdle);
+        healthy.assertThatTheyWereLeftAlone();
+    }
+
+    @Test
+    void aPauseLetsAMessageFinishAndKeepsTheTerm() {
+        BystanderWork healthy = addBystanders();
+        ListeningReplica leader = start((lease, text) -> waitFor(proceed), "lease.on-listener-stop=step-down");
+        LeaderLifecycle lifecycle = leader.context().getBean(LeaderLifecycle.class);
+        beginOneMore(leader);
+        healthy.awaitBegun();
+        long epoch = leader.lease().requireEpoch();
+
+        CompletableFuture<Boolean> answer =
+                CompletableFuture.supplyAsync(() -> lifecycle.pause("orders"), Workers.SHARED);
+        await().until(() -> lifecycle.pauses().containsKey("orders"));
+        Renewals.awaitSome(leader.lease());
+        proceed.countDown();
+        await().until(() -> answer.join() || lifecycle.pause("orders"));
+
+        List<String> done = leader.received().done();
+        publish("during the pause");
+        Renewals.awaitSome(leader.lease());
+        assertThat(leader.container().isRunning()).isFalse();
+        assertThat(leader.received().begun()).isEqualTo(done);
+
+        assertThat(lifecycle.resume("orders")).isTrue();
+        handleOneMore(leader);
+        if (technology.keepsMessages()) {
+            await().until(() -> leader.received().done().contains("during the pause"));
+        }
+        assertThat(leader.received().done()).doesNotHaveDuplicates();
+        assertThat(leader.listeners().startFailures()).isZero();
+        assertThat(leader.lease().requireEpoch()).isEqualTo(epoch);
         healthy.assertThatTheyWereLeftAlone();
     }
 

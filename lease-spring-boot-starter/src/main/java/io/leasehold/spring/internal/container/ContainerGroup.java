@@ -80,7 +80,7 @@ public final class ContainerGroup implements MessageGate.Group {
                 progress.stage(),
                 progress.since(),
                 names(ManagedContainer::consumes),
-                names(container -> !container.consumes()),
+                names(container -> !container.consumes() && isExpected(container)),
                 admission.runningCalls()
                         + containers.values().stream()
                                 .mapToInt(ManagedContainer::inFlight)
@@ -101,21 +101,39 @@ public final class ContainerGroup implements MessageGate.Group {
     /** See {@link io.leasehold.spring.LeaderLifecycle#isDegraded()}. */
     public boolean isDegraded() {
         return term != null
-                && containers.values().stream().anyMatch(ManagedContainer::keepsFailing)
-                && containers.values().stream()
-                        .allMatch(container -> container.keepsFailing() || container.isHealthy());
+                && expected().anyMatch(ManagedContainer::keepsFailing)
+                && expected().allMatch(container -> container.keepsFailing() || container.isHealthy());
     }
 
     /** Whether work has failed, and each container that doesn't run will be started again. */
     public boolean isRetrying() {
         Predicate<ManagedContainer> retried = container ->
                 container.keepsFailing() || container.streaks().anyMatch(streak -> streak.failure() != null);
-        return containers.values().stream().anyMatch(retried)
-                && containers.values().stream().allMatch(retried.or(ManagedContainer::isHealthy));
+        return expected().anyMatch(retried) && expected().allMatch(retried.or(ManagedContainer::isHealthy));
     }
 
     Stream<FailureStreak> streaks() {
-        return containers.values().stream().flatMap(ManagedContainer::streaks);
+        return expected().flatMap(ManagedContainer::streaks);
+    }
+
+    /** Paused work hasn't failed. */
+    private Stream<ManagedContainer> expected() {
+        return containers.values().stream().filter(this::isExpected);
+    }
+
+    private boolean isExpected(ManagedContainer container) {
+        TermSupervisor current = supervisor;
+        return current == null || current.matches(container, ContainerSupervisor::isExpected);
+    }
+
+    boolean hasStoppedForPause(ManagedContainer container) {
+        TermSupervisor current = supervisor;
+        return (current == null || current.matches(container, ContainerSupervisor::isPaused)) && container.isQuiet();
+    }
+
+    /** Synchronized, so that it can't miss the supervisor of a term that is starting its containers. */
+    synchronized void followPauses() {
+        withSupervisor(TermSupervisor::followPauses);
     }
 
     void countStartFailure() {

@@ -7,6 +7,7 @@ import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.work.FailureStreak.Kind;
+import io.leasehold.spring.internal.work.Pauses;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +27,17 @@ final class ContainerSupervisor {
      *
      * @param onFailure called after each failed attempt
      */
-    record Setup(LeaderLease lease, Lease term, ListenerStopPolicy onStop, LeaseRuntime runtime, Runnable onFailure) {}
+    record Setup(
+            LeaderLease lease,
+            Lease term,
+            ListenerStopPolicy onStop,
+            Pauses pauses,
+            LeaseRuntime runtime,
+            Runnable onFailure) {}
 
     private enum State {
+        /** Stopped by an operator. */
+        PAUSED,
         BACKING_OFF,
         STARTING,
         /** The start hasn't returned within a ttl. It may be waiting for a connect timeout. */
@@ -57,6 +66,8 @@ final class ContainerSupervisor {
     private volatile State state = State.STOPPED;
     private volatile Future<?> alarm = CompletableFuture.completedFuture(null);
     private volatile boolean retired;
+    private volatile boolean resuming;
+    private volatile boolean startWasPaused;
     private volatile long finishedAtFailure;
     private long sinceNs;
     private CompletableFuture<Void> start = CompletableFuture.completedFuture(null);
@@ -86,7 +97,7 @@ final class ContainerSupervisor {
         retired = true;
         cancelAlarm();
         started.complete(null);
-        boolean retried = state == State.BACKING_OFF || awaitsStart();
+        boolean retried = isPaused() || state == State.BACKING_OFF || awaitsStart();
         if (retried) {
             // A start may have begun just now.
             container.stop();
@@ -101,6 +112,15 @@ final class ContainerSupervisor {
     /** Whether a start is in progress that can be expected to return, and that a release would wait for. */
     boolean isStarting() {
         return (state == State.STARTING || state == State.SLOW) && !container.awaitsLostSource();
+    }
+
+    boolean isPaused() {
+        return state == State.PAUSED;
+    }
+
+    /** Whether the container should be running, which it needn't in a pause and during the first start after it. */
+    boolean isExpected() {
+        return !isPaused() && !resuming;
     }
 
     boolean hangs() {
@@ -118,9 +138,9 @@ final class ContainerSupervisor {
 
     /** Checks a container that should be running, which may block. Also makes up for a lost signal. */
     synchronized void poll() {
-        boolean wasStarted = state != State.BACKING_OFF && !awaitsStart();
+        boolean wasStarted = state != State.BACKING_OFF && !awaitsStart() && !isPaused();
         proceed();
-        if (wasStarted && isWanted()) {
+        if (wasStarted && isWanted() && !isPaused()) {
             check();
         }
     }
@@ -129,12 +149,16 @@ final class ContainerSupervisor {
         return state == State.STARTING || state == State.SLOW || hangs();
     }
 
-    /** Takes the step that is due after a pause, a start or a timeout. */
-    private synchronized void proceed() {
+    /** Takes the step that is due after a back-off, a start, a timeout, or a change of the pauses. */
+    synchronized void proceed() {
         if (!isWanted()) {
             return;
         }
-        if (state == State.BACKING_OFF) {
+        if (setup.pauses.includes(container.name())) {
+            pause();
+        } else if (isPaused()) {
+            resume();
+        } else if (state == State.BACKING_OFF) {
             long leftNs = streak.pauseLeftNs();
             if (leftNs > 0) {
                 proceedAfter(leftNs);
@@ -145,6 +169,7 @@ final class ContainerSupervisor {
             returned();
         } else if (state == State.STARTING && hasLasted(1)) {
             state = State.SLOW;
+            resuming = false;
             proceedAfter(sinceNs + TTLS_UNTIL_HANGING * ttlNs - setup.runtime.nowNs());
             String cause = "it did not start within a ttl";
             String failure = container.awaitsLostSource()
@@ -158,16 +183,49 @@ final class ContainerSupervisor {
         }
     }
 
+    /** Also stops a container that other code has started during the pause. */
+    private void pause() {
+        if (!isPaused() || container.isRunning()) {
+            cancelAlarm();
+            enter(State.PAUSED);
+            container.stop();
+            container.streaks().forEach(FailureStreak::reset);
+            started.complete(null);
+        }
+    }
+
+    /** A message from before the pause finishes first, or the next one could overtake it. A later poll tries again. */
+    private void resume() {
+        if (!container.hasMessages()) {
+            resuming = true;
+            container.streaks().forEach(FailureStreak::reset);
+            attempt();
+        }
+    }
+
     private void attempt() {
+        startWasPaused = false;
         streak.attemptBegins();
         enter(State.STARTING);
         proceedAfter(ttlNs);
-        start = container.start(this::isWanted);
+        start = container.start(this::mayStart);
         // On a worker, because the thread that completes the start may hold the container's lock.
         CompletableFuture<Void> unused = start.whenComplete((done, failure) -> setup.runtime.tryRun(this::proceed));
     }
 
+    /** Asked when a queued start has its turn. */
+    private boolean mayStart() {
+        startWasPaused = setup.pauses.includes(container.name());
+        return isWanted() && !startWasPaused;
+    }
+
     private void returned() {
+        if (startWasPaused) {
+            // The pause has ended before this supervisor saw it.
+            attempt();
+            return;
+        }
+        resuming = false;
         cancelAlarm();
         Throwable thrown = start.handle((done, failure) -> failure).join();
         if (thrown == null) {

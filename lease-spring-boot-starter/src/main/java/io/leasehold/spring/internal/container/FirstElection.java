@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.partition.Partitions;
+import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.runtime.Waits;
 import java.time.Duration;
 import java.util.List;
@@ -23,8 +24,10 @@ final class FirstElection {
     static void await(ApplicationContext context, List<ManagedLease> leases, Duration timeout) {
         Map<String, BooleanSupplier> undecided = new TreeMap<>();
         leases.forEach(lease -> undecided.put(lease.name(), lease::isUndecided));
-        context.getBeanProvider(Partitions.class)
-                .forEach(partitions -> undecided.put(partitions.name(), () -> isUndecided(partitions.status())));
+        if (!Candidacy.startsPaused(context)) {
+            context.getBeanProvider(Partitions.class)
+                    .forEach(partitions -> undecided.put(partitions.name(), () -> isUndecided(partitions.status())));
+        }
         Waits.pollWhile(() -> undecided.values().stream().anyMatch(BooleanSupplier::getAsBoolean), timeout);
         undecided.values().removeIf(election -> !election.getAsBoolean());
         for (String name : undecided.keySet()) {

@@ -87,6 +87,9 @@ public final class ManagedLease {
         this.group = new ContainerGroup(lease, startAttempts, preparation, runtime);
         this.context = context;
         this.candidate = Candidacy.isCandidate(context);
+        if (Candidacy.startsPaused(context)) {
+            group.admission().pauses().startPaused();
+        }
         this.events = new LeadershipEvents(context);
         this.renewals = new ShutdownRenewals(context, phaseTimeout, () -> ShutdownRenewals.termOf(lease), () -> closed);
     }
@@ -101,6 +104,10 @@ public final class ManagedLease {
 
     public LeaseWork work() {
         return new LeaseWork(name(), lease.keepsState(), group.admission(), jobs, runtime);
+    }
+
+    public WorkOperations operations() {
+        return new WorkOperations(group, jobs);
     }
 
     public TermPreparation preparation() {
@@ -188,7 +195,10 @@ public final class ManagedLease {
     }
 
     private synchronized void contend() {
-        if (candidate && applicationStarted && state == State.STARTED) {
+        if ((candidate || context.containsBean("leaseEndpoint")) && applicationStarted && state == State.STARTED) {
+            if (!candidate) {
+                lease.rest(Duration.ofDays(365));
+            }
             lease.start();
             state = State.CONTENDING;
         }

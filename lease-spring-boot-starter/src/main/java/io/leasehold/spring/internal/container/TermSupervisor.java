@@ -42,7 +42,8 @@ final class TermSupervisor {
         this.group = group;
         this.term = Terms.of(term);
         this.runtime = runtime;
-        this.setup = new ContainerSupervisor.Setup(group.lease(), term, onStop, runtime, this::containerFailed);
+        this.setup = new ContainerSupervisor.Setup(
+                group.lease(), term, onStop, group.admission().pauses(), runtime, this::containerFailed);
         group.streaks().forEach(FailureStreak::resume);
     }
 
@@ -66,6 +67,17 @@ final class TermSupervisor {
     /** Checks the containers, which may block. */
     void poll() {
         supervisors.values().forEach(ContainerSupervisor::poll);
+    }
+
+    /** Stops and starts the containers without waiting for the next poll. Doesn't block. */
+    void followPauses() {
+        supervisors.values().forEach(supervisor -> runtime.tryRun(supervisor::proceed));
+    }
+
+    /** True for a container that isn't supervised yet. */
+    boolean matches(ManagedContainer container, Predicate<ContainerSupervisor> condition) {
+        ContainerSupervisor supervisor = supervisors.get(container.name());
+        return supervisor == null || condition.test(supervisor);
     }
 
     void cancel() {

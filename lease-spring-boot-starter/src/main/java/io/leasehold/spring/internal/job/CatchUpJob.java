@@ -29,6 +29,7 @@ final class CatchUpJob implements ScheduledJob {
     /** One call by the scheduler, and how long to wait if the store fails it. */
     private record Call(Lease term, ScheduledRun run, Duration backOff) {}
 
+    private final JobControl control;
     private final JobHistory history;
     private final JobTask task;
     private final FirstTime firstTime;
@@ -45,32 +46,27 @@ final class CatchUpJob implements ScheduledJob {
     /** The last call, from its return until the next one begins. With {@code @Async}, its run may still go on. */
     private @Nullable Call returned;
 
-    /** The earliest call that has found the method running. Nothing is planned until that run has ended. */
+    /** The earliest call that has found the method running or paused. Nothing is planned until that has ended. */
     private @Nullable Call postponed;
 
     private @Nullable ScheduledRun admitted;
 
     CatchUpJob(
-            JobHistory history,
-            JobTask task,
+            JobControl control,
             FirstTime firstTime,
             Schedule schedule,
             Duration limit,
             TaskScheduler scheduler,
             Clock clock) {
-        this.history = history;
-        this.task = task;
+        this.control = control;
+        this.history = control.history();
+        this.task = control.task();
         this.firstTime = firstTime;
         this.schedule = schedule;
         this.limit = limit;
         this.scheduler = scheduler;
         this.clock = clock;
-        this.future = new JobFuture(clock);
-    }
-
-    @Override
-    public JobFuture future() {
-        return future;
+        this.future = control.future();
     }
 
     @Override
@@ -146,7 +142,10 @@ final class CatchUpJob implements ScheduledJob {
         postponed = null;
         Instant now = clock.instant();
         Instant time = call.run().time();
-        if (isTooLate(time, now) || schedule.latest(time, now).isAfter(time)) {
+        JobRecord record = history.latest();
+        if (record.wasLastRequested() && record.next().isAfter(time)) {
+            scheduleFrom(call.term(), record.next());
+        } else if (isTooLate(time, now) || schedule.latest(time, now).isAfter(time)) {
             scheduleFrom(call.term(), time);
         } else {
             // A new object, because the first call may not have returned yet.
@@ -157,6 +156,7 @@ final class CatchUpJob implements ScheduledJob {
     private synchronized void plan(Call call, Instant time) {
         planned = call;
         call.run().onOverlap(otherRun -> postpone(call, otherRun));
+        call.run().onPause(end -> postpone(call, end));
         try {
             future.setNext(time, submit(call, time));
         } catch (RuntimeException e) {
@@ -196,7 +196,7 @@ final class CatchUpJob implements ScheduledJob {
     private void run(Call call) {
         if (begin(call)) {
             try {
-                task.run(call.run());
+                control.run(call.run());
             } finally {
                 scheduleAfter(call);
             }
@@ -255,7 +255,7 @@ final class CatchUpJob implements ScheduledJob {
     }
 
     @Override
-    public JobHistory history() {
-        return history;
+    public JobControl control() {
+        return control;
     }
 }

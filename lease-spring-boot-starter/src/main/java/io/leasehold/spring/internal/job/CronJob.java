@@ -19,6 +19,7 @@ import org.springframework.scheduling.support.SimpleTriggerContext;
 final class CronJob implements ScheduledJob {
     private static final String REMEDY = "To run it late, set catchUp in its @LeaderOnly";
 
+    private final JobControl control;
     private final JobHistory history;
     private final JobTask task;
     private final FirstTime firstTime;
@@ -30,12 +31,13 @@ final class CronJob implements ScheduledJob {
     private final AtomicBoolean postponed = new AtomicBoolean();
     private final JobFuture future;
 
-    CronJob(JobHistory history, JobTask task, FirstTime firstTime, Clock clock) {
-        this.history = history;
-        this.task = task;
+    CronJob(JobControl control, FirstTime firstTime, Clock clock) {
+        this.control = control;
+        this.history = control.history();
+        this.task = control.task();
         this.firstTime = firstTime;
         this.clock = clock;
-        this.future = new JobFuture(clock);
+        this.future = control.future();
     }
 
     void schedule(TaskScheduler scheduler, Trigger trigger) {
@@ -63,11 +65,6 @@ final class CronJob implements ScheduledJob {
         }));
     }
 
-    @Override
-    public JobFuture future() {
-        return future;
-    }
-
     /** During the preparation of a term, postpones the first call and skips the others, as Spring does during a run. */
     private void call(TaskScheduler scheduler, Instant time) {
         CompletableFuture<Void> prepared = task.endOfPreparation();
@@ -93,7 +90,7 @@ final class CronJob implements ScheduledJob {
     private void run(Instant time) {
         try {
             if (!isCancelled()) {
-                task.run(new ScheduledRun(history, time, (run, term) -> true, this::isCancelled));
+                control.runWithoutCatchUp(new ScheduledRun(history, time, (run, term) -> true, this::isCancelled));
             }
         } finally {
             called.remove(time);
@@ -119,7 +116,7 @@ final class CronJob implements ScheduledJob {
     }
 
     @Override
-    public JobHistory history() {
-        return history;
+    public JobControl control() {
+        return control;
     }
 }

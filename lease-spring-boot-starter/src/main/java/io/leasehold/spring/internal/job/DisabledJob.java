@@ -62,6 +62,11 @@ final class DisabledJob implements LeaseJobs.Entry, LeaseJobs.History {
     }
 
     @Override
+    public LeaseJobs.@Nullable Control control() {
+        return null;
+    }
+
+    @Override
     public @Nullable JobStatus status() {
         return null;
     }

@@ -19,6 +19,7 @@ import org.springframework.scheduling.TaskScheduler;
 final class IntervalJob implements ScheduledJob {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
+    private final JobControl control;
     private final JobHistory history;
     private final JobTask task;
     private final Schedule.Interval schedule;
@@ -38,19 +39,19 @@ final class IntervalJob implements ScheduledJob {
     private @Nullable Lease ranIn;
 
     IntervalJob(
-            JobHistory history,
-            JobTask task,
+            JobControl control,
             Schedule.Interval schedule,
             TaskScheduler scheduler,
             Clock clock,
             BooleanSupplier leads) {
-        this.history = history;
-        this.task = task;
+        this.control = control;
+        this.history = control.history();
+        this.task = control.task();
         this.schedule = schedule;
         this.scheduler = scheduler;
         this.clock = clock;
         this.leads = leads;
-        this.future = new JobFuture(clock);
+        this.future = control.future();
     }
 
     /** Starts the first timer, as Spring has asked for it. */
@@ -58,16 +59,11 @@ final class IntervalJob implements ScheduledJob {
         future.follow(asRequested.apply(task.forScheduler(() -> call(0))));
     }
 
-    @Override
-    public JobFuture future() {
-        return future;
-    }
-
     private void call(long byTimer) {
         noteCall();
         // A preparation is followed by onTerm, which restarts the timer.
         if (!isCancelled() && task.endOfPreparation() == null) {
-            task.run(
+            control.runWithoutCatchUp(
                     new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term), this::isCancelled));
         }
     }
@@ -95,8 +91,8 @@ final class IntervalJob implements ScheduledJob {
             return;
         }
         Instant due = record.next();
-        Instant last = record.last();
-        if (last != null && !record.hasCompleted(last)) {
+        Instant last = record.failedTime();
+        if (last != null) {
             history.missed(term, last, "To repeat it, set catchUp in its @LeaderOnly");
             due = schedule.after(last, record.updated());
         }
@@ -140,7 +136,7 @@ final class IntervalJob implements ScheduledJob {
     }
 
     @Override
-    public JobHistory history() {
-        return history;
+    public JobControl control() {
+        return control;
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
@@ -147,11 +148,11 @@ final class JobHistory implements LeaseJobs.History {
 
     /** Adds the completed run to the thread's transaction, and returns the record that commits with it. */
     @Nullable
-    JobRecord joinTransaction(Lease current, Instant time, boolean threw) {
+    JobRecord joinTransaction(Lease current, JobRecord.Run run) {
         if (!isStored()) {
             return null;
         }
-        JobRecord completed = completed(time, threw);
+        JobRecord completed = completed(run, run.thrown() != null);
         return entry.writeWithTransaction(current, completed, mode == Mode.RECORDED) ? completed : null;
     }
 
@@ -170,18 +171,18 @@ final class JobHistory implements LeaseJobs.History {
      *
      * @return whether the run has succeeded
      */
-    boolean end(Lease current, Instant time, boolean threw, @Nullable JobRecord joined) {
+    boolean end(Lease current, JobRecord.Run run, boolean threw, @Nullable JobRecord joined) {
         // Stays true if the outcome of the transaction is unknown.
         boolean failed = threw || joined != null;
         try {
-            failed = update(time, threw, joined, hasCommitted(current, joined));
+            failed = update(run, threw, joined, hasCommitted(current, joined));
             store(current);
         } catch (RuntimeException e) {
             LOG.warn(
                     "{}: the run of the job {} for {} can't be recorded, so the next leader may repeat it{}: {}",
                     current,
                     name,
-                    time,
+                    run.time(),
                     unwritten && current.isHeld() ? " unless a retry succeeds" : "",
                     Failures.describe(e));
         } finally {
@@ -195,27 +196,29 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     /** Returns whether the run has failed. */
-    private synchronized boolean update(Instant time, boolean threw, @Nullable JobRecord joined, boolean committed) {
+    private synchronized boolean update(
+            JobRecord.Run run, boolean threw, @Nullable JobRecord joined, boolean committed) {
         boolean failed = threw || (joined != null && !committed);
-        if (isOvertaken(time)) {
+        if (isOvertaken(run.time())) {
             return failed;
         }
         if (committed) {
             record = joined;
         } else {
-            record =
-                    failed ? Objects.requireNonNull(record).withFailure(time, clock.instant()) : completed(time, false);
+            record = failed ? Objects.requireNonNull(record).withFailure(run, clock.instant()) : completed(run, false);
         }
         return failed;
     }
 
-    private synchronized JobRecord completed(Instant time, boolean threw) {
+    private synchronized JobRecord completed(JobRecord.Run run, boolean threw) {
+        Instant time = run.time();
         JobRecord before = Objects.requireNonNull(record);
         Instant now = clock.instant();
         // An overtaken run changes only the field "updated", which later shows whether it has committed.
         return isOvertaken(time)
                 ? before.withSchedule(before.schedule(), before.next(), now)
-                : before.withCompletion(time, following(time, now), threw, now);
+                : before.withCompletion(
+                        run, run.request() == null ? following(time, now) : schedule.after(time, now), threw, now);
     }
 
     /** Asynchronous runs can end in any order. */
@@ -268,7 +271,19 @@ final class JobHistory implements LeaseJobs.History {
         return !counts.isRunning() && current.equals(term);
     }
 
-    private synchronized JobRecord latest() {
+    /** Null unless this instance leads. */
+    synchronized @Nullable JobRecord current() {
+        return term != null && !term.isSurrendering() ? record : null;
+    }
+
+    synchronized JobRecord recordIn(Lease current) {
+        if (!current.equals(term)) {
+            throw new NotHolderException(current + " hasn't begun its jobs yet. Repeat the request");
+        }
+        return latest();
+    }
+
+    synchronized JobRecord latest() {
         return Objects.requireNonNull(record);
     }
 
@@ -308,6 +323,13 @@ final class JobHistory implements LeaseJobs.History {
         }
     }
 
+    /** Reports the first time of a pause. */
+    synchronized void missedInPause() {
+        if (term != null) {
+            missed(term, latest().next(), "It is paused");
+        }
+    }
+
     synchronized void warnOnce(String problem) {
         if (isStored() && !warned) {
             warned = true;
@@ -315,7 +337,7 @@ final class JobHistory implements LeaseJobs.History {
         }
     }
 
-    synchronized JobStatus status(@Nullable Instant nextRun) {
-        return counts.status(term != null && !term.isSurrendering() ? record : null, nextRun, clock.instant());
+    synchronized JobStatus status(@Nullable Instant nextRun, boolean paused) {
+        return counts.status(current(), nextRun, paused, clock.instant());
     }
 }

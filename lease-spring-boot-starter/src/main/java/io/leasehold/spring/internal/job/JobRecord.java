@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.job;
 
+import io.leasehold.internal.Causes;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param completed the latest scheduled time that must not run again
  * @param last the scheduled time of the last run
  * @param failed whether that run has thrown an exception or rolled back
+ * @param cause the class of that exception's root cause
+ * @param requested the time in the last request of an operator whose run has ended
  */
 record JobRecord(
         String schedule,
@@ -23,7 +26,28 @@ record JobRecord(
         Instant next,
         @Nullable Instant completed,
         @Nullable Instant last,
-        boolean failed) {
+        boolean failed,
+        @Nullable String cause,
+        @Nullable Instant requested) {
+
+    /** @param isExtra whether the run is for no scheduled time */
+    record Request(Instant asOf, boolean isExtra) {}
+
+    /** A run that has ended. */
+    record Run(
+            Instant time,
+            @Nullable Request request,
+            @Nullable Throwable thrown) {}
+
+    JobRecord(
+            String schedule,
+            Instant updated,
+            Instant next,
+            @Nullable Instant completed,
+            @Nullable Instant last,
+            boolean failed) {
+        this(schedule, updated, next, completed, last, failed, null, null);
+    }
 
     /** Ignores unknown fields, so that a later release can add some. Returns null for a damaged record. */
     static @Nullable JobRecord parse(String text) {
@@ -39,7 +63,9 @@ record JobRecord(
                     Instant.parse(fields.getOrDefault("next", "")),
                     optional(fields.get("completed")),
                     optional(fields.get("last")),
-                    Objects.equals(fields.get("failed"), "true"));
+                    Objects.equals(fields.get("failed"), "true"),
+                    fields.get("cause"),
+                    optional(fields.get("requested")));
         } catch (DateTimeException e) {
             return null;
         }
@@ -52,7 +78,8 @@ record JobRecord(
     String format() {
         return "schedule=" + schedule + ";updated=" + updated + ";next=" + next
                 + (completed == null ? "" : ";completed=" + completed)
-                + (last == null ? "" : ";last=" + last + ";failed=" + failed);
+                + (last == null ? "" : ";last=" + last + ";failed=" + failed) + (cause == null ? "" : ";cause=" + cause)
+                + (requested == null ? "" : ";requested=" + requested);
     }
 
     boolean hasCompleted(Instant time) {
@@ -63,15 +90,62 @@ record JobRecord(
         return completed != null && !other.hasCompleted(completed);
     }
 
+    boolean wasLastRequested() {
+        return last != null && requested != null && !last.isAfter(requested);
+    }
+
+    /** Whether the time was complete after an operator's run. */
+    boolean wasMadeUpFor(Instant time) {
+        return requested != null && !time.isAfter(requested) && hasCompleted(time);
+    }
+
+    /** Whether a run has completed for this request or a later one. Its scheduled time may be earlier. */
+    boolean hasServed(Instant asOf) {
+        return requested != null && !asOf.isAfter(requested) && last != null && hasCompleted(last);
+    }
+
+    /** The time of the last run, if that was a scheduled time and hasn't completed. */
+    @Nullable
+    Instant failedTime() {
+        return last == null || hasCompleted(last) || (wasLastRequested() && last.isBefore(next)) ? null : last;
+    }
+
+    /** The last scheduled time up to the given one; null if it has completed. */
+    @Nullable
+    Instant openTime(Schedule times, Instant until) {
+        Instant failure = failedTime();
+        if (failure == null || failure.isAfter(until)) {
+            return next.isAfter(until) ? null : times.latest(next, until);
+        }
+        Instant following = times.after(failure, updated);
+        return following.isAfter(until) ? failure : times.latest(following, until);
+    }
+
     JobRecord withSchedule(String changed, Instant first, Instant now) {
-        return new JobRecord(changed, now, first, completed, last, failed);
+        return new JobRecord(changed, now, first, completed, last, failed, cause, requested);
     }
 
-    JobRecord withCompletion(Instant time, Instant following, boolean threw, Instant now) {
-        return new JobRecord(schedule, now, following, time, time, threw);
+    /** An extra run leaves the schedule as it is. */
+    JobRecord withCompletion(Run run, Instant following, boolean threw, Instant now) {
+        return after(run, run.request != null && run.request.isExtra ? next : following, run.time, threw, now);
     }
 
-    JobRecord withFailure(Instant time, Instant now) {
-        return new JobRecord(schedule, now, next, completed, time, true);
+    JobRecord withFailure(Run run, Instant now) {
+        return after(run, next, completed, true, now);
+    }
+
+    private JobRecord after(Run run, Instant due, @Nullable Instant done, boolean hasFailed, Instant now) {
+        String type = hasFailed && run.thrown != null
+                ? Causes.root(run.thrown).getClass().getName()
+                : null;
+        return new JobRecord(
+                schedule,
+                now,
+                due,
+                done,
+                run.time,
+                hasFailed,
+                type,
+                run.request == null ? requested : run.request.asOf);
     }
 }

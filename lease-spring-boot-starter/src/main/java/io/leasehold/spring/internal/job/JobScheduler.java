@@ -20,7 +20,7 @@ final class JobScheduler implements TaskScheduler {
     /** A more frequent job would write too often, and an early run of it matters little. */
     private static final Duration SHORTEST_RECORDED_INTERVAL = Duration.ofSeconds(30);
 
-    private record Parts(LeaseWork lease, JobHistory history, JobTask task, FirstTime first, Clock clock) {}
+    private record Parts(LeaseWork lease, JobControl control, FirstTime first, Clock clock) {}
 
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
@@ -51,7 +51,7 @@ final class JobScheduler implements TaskScheduler {
             return delegate.schedule(task, trigger);
         }
         return add(method, task, clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()), parts -> {
-            CronJob job = new CronJob(parts.history(), parts.task(), parts.first(), parts.clock());
+            CronJob job = new CronJob(parts.control(), parts.first(), parts.clock());
             job.schedule(delegate, trigger);
             return job;
         });
@@ -95,8 +95,7 @@ final class JobScheduler implements TaskScheduler {
         }
         return add(method, task, clock -> schedule, parts -> {
             IntervalJob job = new IntervalJob(
-                    parts.history(),
-                    parts.task(),
+                    parts.control(),
                     schedule,
                     delegate,
                     parts.clock(),
@@ -122,9 +121,11 @@ final class JobScheduler implements TaskScheduler {
                 .add(method.name(), 1, name -> {
                     JobHistory history = new JobHistory(schedules.entry(name), schedule, mode, clock, method.limit());
                     FirstTime first = new FirstTime(history, schedule, lease.jobs(), clock.instant());
+                    JobControl control = new JobControl(
+                            history, task, schedule, lease.admission().pauses(), delegate, clock);
                     return catchUp == null
-                            ? withoutCatchUp.apply(new Parts(lease, history, task, first, clock))
-                            : new CatchUpJob(history, task, first, schedule, catchUp, delegate, clock);
+                            ? withoutCatchUp.apply(new Parts(lease, control, first, clock))
+                            : new CatchUpJob(control, first, schedule, catchUp, delegate, clock);
                 })
                 .future();
     }

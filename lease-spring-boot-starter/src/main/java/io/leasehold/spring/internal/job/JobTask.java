@@ -61,7 +61,7 @@ final class JobTask {
             return;
         }
         // After the check of the lease, because a test holds the jobs back before it grants the lease.
-        if (lease.jobs().areHeldBack()) {
+        if (lease.jobs().areHeldBack() && run.requested() == null) {
             return;
         }
         PENDING.set(new Call(job, run));
@@ -93,11 +93,12 @@ final class JobTask {
         return otherRun != null;
     }
 
-    private boolean isStandby() {
+    boolean isStandby() {
         return !lease.admission().isOpen() || lease.admission().isEnding();
     }
 
-    private @Nullable CompletableFuture<Void> endOfRunningCall() {
+    @Nullable
+    CompletableFuture<Void> endOfRunningCall() {
         Object target = AopProxyUtils.getSingletonTarget(job.bean());
         if (target != null && job.bean() instanceof Advised proxy) {
             for (Advisor advisor : proxy.getAdvisors()) {

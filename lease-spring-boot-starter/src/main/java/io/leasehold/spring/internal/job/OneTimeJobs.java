@@ -47,6 +47,8 @@ final class OneTimeJobs {
                                 + " leader of '{}'",
                         task,
                         lease.name());
+            } else if (lease.admission().pauses().includes(methods.get(0).name())) {
+                LOG.warn("The only run of the @LeaderOnly method {} was skipped, because it is paused", task);
             } else if (!lease.jobs().areHeldBack()) {
                 task.run();
             }

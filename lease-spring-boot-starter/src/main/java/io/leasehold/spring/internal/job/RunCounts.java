@@ -53,10 +53,10 @@ final class RunCounts {
     }
 
     /** @param record null unless this instance leads */
-    JobStatus status(@Nullable JobRecord record, @Nullable Instant nextRun, Instant now) {
+    JobStatus status(@Nullable JobRecord record, @Nullable Instant nextRun, boolean paused, Instant now) {
         boolean isDelay = schedule instanceof Schedule.Interval interval && !interval.isFixedRate();
         Duration overdue = Duration.ZERO;
-        if (record != null) {
+        if (record != null && !paused) {
             Instant due = following.plus(
                     isDelay ? Objects.requireNonNullElse(limit.insteadOf(LONG_RUN), LONG_RUN) : limit.declared());
             overdue = Duration.between(isRunning() && !record.failed() ? due : record.next(), now);

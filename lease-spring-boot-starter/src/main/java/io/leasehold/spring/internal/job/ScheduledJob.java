@@ -5,10 +5,17 @@ import io.leasehold.spring.internal.work.LeaseJobs;
 
 /** A job that has a task in the scheduler. */
 interface ScheduledJob extends LeaseJobs.Entry {
-    JobFuture future();
+    default JobFuture future() {
+        return control().future();
+    }
 
     @Override
-    JobHistory history();
+    JobControl control();
+
+    @Override
+    default JobHistory history() {
+        return control().history();
+    }
 
     @Override
     default boolean isCancelled() {
@@ -17,6 +24,6 @@ interface ScheduledJob extends LeaseJobs.Entry {
 
     @Override
     default JobStatus status() {
-        return history().status(future().next());
+        return history().status(future().next(), control().isPaused());
     }
 }

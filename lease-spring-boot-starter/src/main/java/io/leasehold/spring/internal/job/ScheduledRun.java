@@ -42,7 +42,10 @@ public final class ScheduledRun {
 
     private final AtomicBoolean attempting = new AtomicBoolean();
     private volatile @Nullable Runnable onStoreFailure;
-    private volatile Consumer<CompletableFuture<Void>> onOverlap;
+    private volatile Consumer<CompletableFuture<Void>> onOverlap = otherRun -> {};
+    private volatile Consumer<CompletableFuture<Void>> onPause = end -> {};
+    private volatile @Nullable JobControl control;
+    private volatile JobRecord.@Nullable Request requested;
     private volatile boolean waits;
 
     /** Of the latest attempt. Null unless the job retries. */
@@ -60,7 +63,6 @@ public final class ScheduledRun {
         this.time = time;
         this.mayRunIn = mayRunIn;
         this.cancelled = cancelled;
-        this.onOverlap = otherRun -> history.skip(time, otherRun);
     }
 
     /** Null if the application itself has called the method. */
@@ -88,7 +90,33 @@ public final class ScheduledRun {
         return retryable.getAndSet(false);
     }
 
-    /** Replaces the default of {@link #yieldTo}, which skips the time. */
+    void controlBy(JobControl own) {
+        control = own;
+    }
+
+    void markRequested(JobRecord.Request request) {
+        requested = request;
+    }
+
+    /** Null unless an operator has asked for this run. */
+    JobRecord.@Nullable Request requested() {
+        return requested;
+    }
+
+    boolean hasBegun() {
+        return begunIn != null;
+    }
+
+    void onPause(Consumer<CompletableFuture<Void>> listener) {
+        onPause = listener;
+    }
+
+    /** Called instead of an attempt if the job is paused. */
+    void yieldToPause(CompletableFuture<Void> end) {
+        onPause.accept(end);
+    }
+
+    /** Sets what {@link #yieldTo} does. */
     void onOverlap(Consumer<CompletableFuture<Void>> listener) {
         onOverlap = listener;
     }
@@ -144,10 +172,14 @@ public final class ScheduledRun {
             return null;
         }
         Runnable listener = onStoreFailure;
+        JobControl own = control;
         try {
             storeFailures = listener == null ? null : new StoreFailures(term, seesMethod);
-            return succeeded ? null : proceed(term, invocation);
+            return succeeded || (own != null && !own.enter(this)) ? null : proceed(term, invocation);
         } finally {
+            if (own != null) {
+                own.leave(this);
+            }
             attempting.set(false);
             if (listener != null && retryable.get()) {
                 listener.run();
@@ -175,7 +207,8 @@ public final class ScheduledRun {
             TIME.remove();
             // An exception of the commit doesn't count here, because the record shows whether it has committed.
             boolean methodFailed = joined == null ? threw : !returned;
-            succeeded = history.end(term, time, methodFailed, joined) && history.isStored();
+            succeeded = history.end(term, new JobRecord.Run(time, requested, thrown), methodFailed, joined)
+                    && history.isStored();
             StoreFailures failures = storeFailures;
             boolean failedByStore =
                     thrown != null && failures != null && failures.include(thrown, history.isUnwritten());
@@ -223,7 +256,7 @@ public final class ScheduledRun {
             result = invocation.proceed();
         } catch (Throwable failure) {
             try {
-                endFailedTransaction(term);
+                endFailedTransaction(term, failure);
             } catch (RuntimeException e) {
                 failure.addSuppressed(e);
             }
@@ -232,23 +265,23 @@ public final class ScheduledRun {
         if (wasInterrupted(term)) {
             CutOff.rollBack(term);
         } else {
-            joinTransaction(term, false);
+            joinTransaction(term, null);
             returned = true;
         }
         return result;
     }
 
     /** By default, a checked exception doesn't roll the transaction back. */
-    private void endFailedTransaction(Lease term) {
+    private void endFailedTransaction(Lease term, Throwable failure) {
         if (isCutOff(term)) {
             CutOff.rollBack(term);
         } else {
-            joinTransaction(term, true);
+            joinTransaction(term, failure);
         }
     }
 
-    private void joinTransaction(Lease term, boolean threw) {
-        joined = history.joinTransaction(term, time, threw);
+    private void joinTransaction(Lease term, @Nullable Throwable thrown) {
+        joined = history.joinTransaction(term, new JobRecord.Run(time, requested, thrown));
         StoreFailures failures = storeFailures;
         if (failures != null) {
             failures.watchTransaction();

@@ -29,8 +29,8 @@ final class JobPermits {
     private final List<Permit> queue = new ArrayList<>();
 
     /** Creates the permit of the current thread's call. It has to be released even if it wasn't acquired. */
-    Permit newPermit(Lease term, @Nullable Object bean, LeaderOnlyMethod method) {
-        return new Permit(term, bean, method);
+    Permit newPermit(Lease term, @Nullable Object bean, LeaderOnlyMethod method, CompletableFuture<Void> released) {
+        return new Permit(term, bean, method, released);
     }
 
     /** The end of the call that has the permit in the current term. */
@@ -52,12 +52,13 @@ final class JobPermits {
         private final Thread thread = Thread.currentThread();
         private final LeaderContext context = LeaderContext.current();
         private final CompletableFuture<Void> granted = new CompletableFuture<>();
-        private final CompletableFuture<Void> released = new CompletableFuture<>();
+        private final CompletableFuture<Void> released;
 
-        private Permit(Lease term, @Nullable Object bean, LeaderOnlyMethod method) {
+        private Permit(Lease term, @Nullable Object bean, LeaderOnlyMethod method, CompletableFuture<Void> released) {
             this.term = term;
             this.bean = bean;
             this.method = method;
+            this.released = released;
         }
 
         /** @param ifRunning receives the end of the call that has the permit */

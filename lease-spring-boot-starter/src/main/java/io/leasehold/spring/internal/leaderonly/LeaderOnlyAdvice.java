@@ -4,6 +4,7 @@ import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.ExclusiveCalls;
+import io.leasehold.spring.internal.job.RunEnd;
 import io.leasehold.spring.internal.job.ScheduledRun;
 import io.leasehold.spring.internal.transaction.CutOff;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
@@ -150,7 +151,7 @@ public final class LeaderOnlyAdvice {
             Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, boolean nested) throws Throwable {
         LeaseWork lease = leases.resolve(annotated);
         ScheduledRun run = ScheduledRun.of(invocation);
-        JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated);
+        JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated, new RunEnd(run));
         boolean acquired = false;
         try {
             boolean yields = run != null && !run.waitsForOtherRun();

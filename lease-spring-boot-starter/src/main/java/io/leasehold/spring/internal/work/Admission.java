@@ -57,6 +57,7 @@ public final class Admission {
     private final RunningCalls running;
     private final LeaseRuntime runtime;
     private final TermPreparation preparation;
+    private final Pauses pauses;
     private final LongAdder skipped = new LongAdder();
     private final Map<String, MessageCounts> messageCounts = new ConcurrentHashMap<>();
     private final List<Consumer<Lease>> onWork = new CopyOnWriteArrayList<>();
@@ -72,6 +73,11 @@ public final class Admission {
         this.runtime = runtime;
         this.running = new RunningCalls(leaseName, runtime::nowNs);
         this.preparation = preparation;
+        this.pauses = new Pauses(runtime);
+    }
+
+    public Pauses pauses() {
+        return pauses;
     }
 
     /** The admitted messages and calls, with their ages. */
@@ -85,6 +91,7 @@ public final class Admission {
     }
 
     public void open(Lease begun) {
+        pauses.beginTerm(begun);
         work = new TermWork(begun);
     }
 
@@ -181,6 +188,11 @@ public final class Admission {
         if (!LeaderContext.current().worksFor(leaseName)) {
             outermostCalls.end();
         }
+    }
+
+    /** Whether a call is running or queued. It can queue another and end, or leave the queue, between two checks. */
+    public boolean hasCalls() {
+        return runningCalls() > 0 || hasQueuedCalls() || calls.count() > 0;
     }
 
     public boolean hasQueuedCalls() {

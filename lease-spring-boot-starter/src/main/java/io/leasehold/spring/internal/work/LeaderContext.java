@@ -82,6 +82,11 @@ public final class LeaderContext {
         return work != null && work.queued;
     }
 
+    /** Whether the message or call has neither finished nor committed within its limit. */
+    public boolean hangs() {
+        return work != null && work.call.hangs();
+    }
+
     /** The term of the current message or {@code @LeaderOnly} call. */
     public @Nullable Lease admittedTerm() {
         return work == null ? null : work.of.term();

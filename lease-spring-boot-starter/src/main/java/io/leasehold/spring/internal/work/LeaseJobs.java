@@ -1,9 +1,12 @@
 package io.leasehold.spring.internal.work;
 
 import io.leasehold.Lease;
+import io.leasehold.spring.JobRun;
 import io.leasehold.spring.JobStatus;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
@@ -26,7 +29,33 @@ public final class LeaseJobs {
         /** Null if the schedule is switched off. */
         @Nullable
         JobStatus status();
+
+        /** Null if the schedule is switched off. */
+        @Nullable
+        Control control();
     }
+
+    /** What an operator can do with one job. */
+    public interface Control {
+
+        /** See {@code LeaderLifecycle.runJob}. */
+        JobRun request(Lease term, @Nullable Instant asOf);
+
+        /** To be called at the end of a term, which drops a requested run that is still queued. */
+        void warnOfDroppedRequest();
+
+        Details details();
+    }
+
+    /**
+     * What a {@link JobStatus} lacks.
+     *
+     * @param failure the class of the exception that has failed the last run
+     * @param runningSince null unless a run is in progress
+     * @param stuck whether that run has neither finished nor committed within its limit
+     */
+    public record Details(
+            @Nullable String failure, @Nullable Instant runningSince, boolean stuck) {}
 
     /** The record of one job. */
     public interface History {
@@ -69,6 +98,24 @@ public final class LeaseJobs {
         return List.copyOf(jobs.keySet());
     }
 
+    /** The jobs that are scheduled, by name. */
+    public Map<String, Control> controls() {
+        Map<String, Control> controls = new TreeMap<>();
+        jobs.forEach((name, job) -> {
+            Control control = job.control();
+            if (control != null && !job.isCancelled()) {
+                controls.put(name, control);
+            }
+        });
+        return controls;
+    }
+
+    public Details detailsOf(String name) {
+        Entry job = jobs.get(name);
+        Control control = job == null ? null : job.control();
+        return control == null ? new Details(null, null, false) : control.details();
+    }
+
     public static String numbered(String name, int number) {
         return number == 1 ? name : name + "#" + number;
     }
@@ -79,6 +126,10 @@ public final class LeaseJobs {
         // Not at the end of a term: a shutdown cancels the jobs first, and their records may still be unwritten.
         if (current != null) {
             jobs.values().removeIf(Entry::isCancelled);
+        } else {
+            jobs.values().stream()
+                    .flatMap(job -> Stream.ofNullable(job.control()))
+                    .forEach(Control::warnOfDroppedRequest);
         }
         jobs.values().forEach(job -> job.onTerm(current));
     }

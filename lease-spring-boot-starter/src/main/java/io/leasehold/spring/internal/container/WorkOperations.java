@@ -1,0 +1,112 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
+import io.leasehold.spring.JobRun;
+import io.leasehold.spring.internal.runtime.Waits;
+import io.leasehold.spring.internal.work.LeaseJobs;
+import io.leasehold.spring.internal.work.Pauses;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs, pauses and resumes the work of one lease by name, as {@code LeaderLifecycle} describes. Thread-safe. */
+public final class WorkOperations {
+
+    // Applications configure this logger by the name of the public type.
+    private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.LeaderLifecycle");
+
+    /** Long enough for an idle container to stop, and shorter than the usual timeouts of HTTP proxies. */
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+
+    private final ContainerGroup group;
+    private final LeaseJobs jobs;
+    private final Pauses pauses;
+
+    WorkOperations(ContainerGroup group, LeaseJobs jobs) {
+        this.group = group;
+        this.jobs = jobs;
+        this.pauses = group.admission().pauses();
+    }
+
+    /** The jobs, streams and listeners. */
+    public Set<String> names() {
+        Set<String> names = new TreeSet<>(jobs.controls().keySet());
+        group.containers().forEach(container -> names.add(container.name()));
+        return names;
+    }
+
+    public JobRun run(String name, @Nullable Instant asOf) {
+        Lease term = activeTerm();
+        Map<String, LeaseJobs.Control> known = jobs.controls();
+        LeaseJobs.Control job = known.get(name);
+        if (job == null) {
+            throw unknown("job", name, known.keySet());
+        }
+        JobRun run = job.request(term, asOf);
+        LOG.info("{}: an operator has requested a run of the job {} for {}: {}", term, name, run.time(), run.outcome());
+        return run;
+    }
+
+    public boolean pause(String name) {
+        Set<String> paused = set(name, true);
+        Waits.pollWhile(() -> isRunning(paused), STOP_TIMEOUT);
+        return !isRunning(paused);
+    }
+
+    public boolean resume(String name) {
+        return set(name, false).stream().noneMatch(pauses::includes);
+    }
+
+    /** Returns the affected names. The name of a method includes its further schedules. */
+    private Set<String> set(String name, boolean paused) {
+        if (!group.lease().keepsState()) {
+            throw new IllegalStateException(
+                    "The lease " + group.lease().settings().name()
+                            + " has no state, so the next leader couldn't know what is paused. Set lease.state.store");
+        }
+        Lease term = activeTerm();
+        Set<String> known = new TreeSet<>(names());
+        known.add(Pauses.ALL);
+        // A deployment may have removed paused work.
+        known.addAll(pauses.all().keySet());
+        if (!known.contains(name)) {
+            throw unknown("job, stream or listener", name, known);
+        }
+        Set<String> affected = new TreeSet<>(Set.of(name));
+        jobs.names().stream().filter(job -> job.startsWith(name + "#")).forEach(affected::add);
+        pauses.set(term, affected, paused);
+        LOG.info("{}: an operator has {} {}", term, paused ? "paused" : "resumed", affected);
+        group.followPauses();
+        return affected;
+    }
+
+    private boolean isRunning(Set<String> paused) {
+        boolean all = paused.contains(Pauses.ALL);
+        return group.containers().stream()
+                        .anyMatch(container ->
+                                (all || paused.contains(container.name())) && !group.hasStoppedForPause(container))
+                || paused.stream().anyMatch(name -> jobs.detailsOf(name).runningSince() != null)
+                || (all && group.admission().hasCalls());
+    }
+
+    private Lease activeTerm() {
+        // The admission is open only for the latest term, once that has read its pauses.
+        return group.lease()
+                .current()
+                .filter(term -> group.admission().isOpen() && !term.isSurrendering())
+                .orElseThrow(() -> new NotHolderException("This instance isn't the active leader of "
+                        + group.lease().settings().name() + ". Ask the leader"));
+    }
+
+    private NoSuchElementException unknown(String kind, String name, Set<String> known) {
+        return new NoSuchElementException("The lease "
+                + group.lease().settings().name() + " has no " + kind + " '" + name + "'. Choose one of " + known);
+    }
+}

@@ -1,0 +1,202 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.Lease;
+import io.leasehold.spring.JobRun;
+import io.leasehold.spring.JobRun.Outcome;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.work.LeaderContext;
+import io.leasehold.spring.internal.work.LeaseJobs;
+import io.leasehold.spring.internal.work.Pauses;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.scheduling.TaskScheduler;
+
+/** Applies an operator's pauses and requests to the runs of one job. Every run passes through it. Thread-safe. */
+final class JobControl implements LeaseJobs.Control {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+
+    /** The time of a request comes from the operator's clock. */
+    private static final Duration MAX_CLOCK_LEAD = Duration.ofMinutes(1);
+
+    private record Attempt(ScheduledRun run, Instant begun, LeaderContext context) {}
+
+    private final JobHistory history;
+    private final JobTask task;
+    private final Schedule schedule;
+    private final Pauses pauses;
+    private final TaskScheduler scheduler;
+    private final Clock clock;
+    private final JobFuture future;
+    private final List<Attempt> attempts = new ArrayList<>();
+    private final AtomicBoolean postponed = new AtomicBoolean();
+
+    /** Only the latest request may begin, so that requests don't pile up in a busy scheduler. */
+    private @Nullable ScheduledRun latestRequest;
+
+    JobControl(
+            JobHistory history, JobTask task, Schedule schedule, Pauses pauses, TaskScheduler scheduler, Clock clock) {
+        this.history = history;
+        this.task = task;
+        this.schedule = schedule;
+        this.pauses = pauses;
+        this.scheduler = scheduler;
+        this.clock = clock;
+        this.future = new JobFuture(clock);
+    }
+
+    JobHistory history() {
+        return history;
+    }
+
+    JobFuture future() {
+        return future;
+    }
+
+    JobTask task() {
+        return task;
+    }
+
+    boolean isPaused() {
+        return pauses.includes(history.name());
+    }
+
+    /** Checks the pause before the advice does, because Spring's task would observe a skipped call as a run. */
+    void run(ScheduledRun run) {
+        run.controlBy(this);
+        if (task.isStandby() || !yieldsToPause(run)) {
+            task.run(run);
+        }
+    }
+
+    /** A time that finds the method running is skipped, except for the first one that finds a requested run. */
+    void runWithoutCatchUp(ScheduledRun run) {
+        run.onPause(end -> history.missedInPause());
+        run.onOverlap(otherRun -> {
+            if (otherRun instanceof RunEnd end && end.isRequested() && !postponed.getAndSet(true)) {
+                CompletableFuture<Void> unused = end.thenRun(() -> {
+                    postponed.set(false);
+                    submit(run);
+                });
+            } else {
+                history.skip(run.time(), otherRun);
+            }
+        });
+        run(run);
+    }
+
+    /** Returns whether an attempt may begin. {@link #leave} must follow in either case. */
+    boolean enter(ScheduledRun run) {
+        synchronized (this) {
+            if (isDuplicate(run)) {
+                return false;
+            }
+            // Added before the check, so that a pause that begins after the check waits for this attempt.
+            attempts.add(new Attempt(run, clock.instant(), LeaderContext.current()));
+        }
+        return !yieldsToPause(run);
+    }
+
+    synchronized void leave(ScheduledRun run) {
+        attempts.removeIf(attempt -> attempt.run.equals(run));
+    }
+
+    /** The scheduler and an operator can ask for the same time. With {@code allowOverlap}, no permit separates them. */
+    private boolean isDuplicate(ScheduledRun run) {
+        ScheduledRun request = latestRequest;
+        Instant time = run.time();
+        boolean obsolete = run.requested() == null
+                ? history.latest().wasMadeUpFor(time)
+                : !run.equals(request) || history.hasCompleted(time);
+        return obsolete
+                || (request != null
+                        && request.time().equals(time)
+                        && attempts.stream().anyMatch(other -> other.run.time().equals(time)));
+    }
+
+    private boolean yieldsToPause(ScheduledRun run) {
+        CompletableFuture<Void> end = run.requested() == null ? pauses.endOf(history.name()) : null;
+        if (end != null) {
+            run.yieldToPause(end);
+        }
+        return end != null;
+    }
+
+    @Override
+    public JobRun request(Lease term, @Nullable Instant asOf) {
+        Instant now = clock.instant();
+        Instant requested = Objects.requireNonNullElse(asOf, now);
+        if (requested.isAfter(now.plus(MAX_CLOCK_LEAD)) || requested.isBefore(Instant.EPOCH)) {
+            throw new IllegalArgumentException(
+                    "The time " + requested + " is in the future or before 1970. The leader's" + " clock shows " + now
+                            + ". Give the current time or a past scheduled time");
+        }
+        Instant until = requested.isAfter(now) ? now : requested;
+        ScheduledRun run;
+        synchronized (this) {
+            if (!attempts.isEmpty() || task.endOfRunningCall() != null) {
+                return new JobRun(Outcome.ALREADY_RUNNING, requested);
+            }
+            JobRecord record = history.recordIn(term);
+            Instant open = record.openTime(schedule, until);
+            if (open == null && (record.hasCompleted(until) || (asOf != null && record.hasServed(asOf)))) {
+                return new JobRun(Outcome.ALREADY_COMPLETED, requested);
+            }
+            run = new ScheduledRun(
+                    history,
+                    Objects.requireNonNullElse(open, until),
+                    (own, in) -> term.equals(in),
+                    future::isCancelled);
+            run.markRequested(new JobRecord.Request(requested, open == null));
+            latestRequest = run;
+        }
+        run.onOverlap(otherRun -> {
+            CompletableFuture<Void> unused = otherRun.thenRun(() -> submit(run));
+        });
+        submit(run);
+        return new JobRun(Outcome.STARTED, run.time());
+    }
+
+    @Override
+    public synchronized void warnOfDroppedRequest() {
+        ScheduledRun request = latestRequest;
+        if (request != null
+                && !request.hasBegun()
+                && !history.hasCompleted(request.time())
+                && attempts.stream().noneMatch(attempt -> attempt.run.equals(request))) {
+            latestRequest = null;
+            LOG.warn(
+                    "The term has ended before the requested run of the job {} began. Repeat the request",
+                    history.name());
+        }
+    }
+
+    private void submit(ScheduledRun run) {
+        Future<?> unused = scheduler.schedule(
+                task.forScheduler(() -> {
+                    if (!future.isCancelled()) {
+                        run(run);
+                    }
+                }),
+                clock.instant());
+    }
+
+    @Override
+    public synchronized LeaseJobs.Details details() {
+        JobRecord record = history.current();
+        return new LeaseJobs.Details(
+                record == null ? null : record.cause(),
+                attempts.isEmpty() ? null : attempts.get(0).begun,
+                attempts.stream().anyMatch(attempt -> attempt.context.hangs()));
+    }
+}
