@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.spring.internal.container.WorkOperations;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
@@ -163,7 +164,7 @@ public final class LeaderLifecycle
      * @throws IllegalStateException if the lease has no state
      */
     public boolean pause(String name) {
-        return managed.operations().pause(name);
+        return managed.operations().pause(name, WorkOperations.STOP_TIMEOUT);
     }
 
     /**

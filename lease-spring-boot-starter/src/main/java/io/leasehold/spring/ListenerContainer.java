@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.container.ContainerAdapter;
@@ -322,6 +323,9 @@ public class ListenerContainer {
         }
 
         @Override
+public @Nullable String mainListener() { return container instanceof DependentContainer dependent ? dependent.mainListener() : null; }
+
+@Override
         public void awaitQuiet() {
             container.awaitQuiet();
         }

@@ -115,6 +115,8 @@ groups:
           sum by (namespace, job, name, listener) (increase(lease_messages_failed_total[5m])) > 0
             unless
           sum by (namespace, job, name, listener) (increase(lease_messages_handled_total[2m])) > 0
+            unless on (namespace, job, name, listener)
+          label_replace(max_over_time(lease_paused_seconds[2m]) > 0, "listener", "$1", "work", "(.*)")
         for: 7m
         labels:
           severity: critical
@@ -132,7 +134,17 @@ groups:
         annotations:
           summary: '{{ $value }} calls for {{ $labels.name }} on {{ $labels.instance }} neither finish nor commit.'
           look_at: The instance's log, which names each call and shows the stack of its thread.
-          action: Restart the instance, and give the blocking call a timeout. If the work just needs more time, raise lease.stuck-after or the method's stuckAfter.
+          action: Replace the leader, and give the blocking call a timeout. If the work just needs more time, raise lease.stuck-after or the method's stuckAfter.
+
+      # A pause mutes the other alerts of its work. The range bridges a hand-over.
+      - alert: LeaseWorkPaused
+        expr: max by (namespace, job, name, work) (max_over_time(lease_paused_seconds[1m])) > 2 * 60 * 60
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.work }} of {{ $labels.name }} has been paused for more than two hours.'
+          look_at: The live page, which shows each pause, and whether the leader was started with lease.start-paused.
+          action: Resume the work, or silence the alert while the pause is intended.
 
       # Epochs also count the terms of instances that ended before Prometheus saw them. An instance that has just started knows
       # no epoch yet, and one that can't read the lease knows an old one.
@@ -223,29 +235,34 @@ groups:
           action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.
 
       # Only the leader has a value; the others have NaN, which max ignores. The range bridges a hand-over. A long run
-      # doesn't count, because LeaseWorkHangs reports one that hangs.
+      # doesn't count, because LeaseWorkHangs reports one that hangs. After a pause, the job gets eight minutes again.
       - alert: LeaseJobOverdue
         expr: |
           max by (namespace, job, name, task) (
             max_over_time((lease_job_overdue_seconds unless (lease_job_running == 1 and lease_job_last_failed != 1))[5m:30s])
           ) > 8 * 60
+            unless on (namespace, job, name, task)
+          label_replace(max_over_time(lease_paused_seconds[8m]) > 0, "task", "$1", "work", "(.*)")
         labels:
           severity: warning
         annotations:
           summary: A run of the job {{ $labels.task }} of {{ $labels.name }} has been due for more than eight minutes.
           look_at: The leader's live page and log. They show whether the run failed or was missed, or whether another job blocks it.
-          action: Fix what fails or blocks, and make up for the run if it matters. The alert ends after the next completed run.
+          action: Fix what fails or blocks, and run the job if that run matters. The alert ends after the next completed run.
 
       # A run that commits despite a checked exception is complete, so its job is never overdue.
       - alert: LeaseJobFails
-        expr: max by (namespace, job, name, task) (max_over_time(lease_job_last_failed[1m])) == 1
+        expr: |
+          max by (namespace, job, name, task) (max_over_time(lease_job_last_failed[1m])) == 1
+            unless on (namespace, job, name, task)
+          label_replace(max_over_time(lease_paused_seconds[2m]) > 0, "task", "$1", "work", "(.*)")
         for: 7m
         labels:
           severity: warning
         annotations:
           summary: The job {{ $labels.task }} of {{ $labels.name }} has failed, and no run has succeeded since.
           look_at: The leader's log, which has the exception.
-          action: Fix what fails, and make up for the run if it matters. The alert ends after the next successful run.
+          action: Fix what fails, and run the job if that run matters. The alert ends after the next successful run.
 
       # An instance has the series of a job only if it schedules the job. The second case is a leader in another scrape job.
       - alert: LeaseJobNotOnLeader
@@ -275,30 +292,34 @@ groups:
       - alert: LeaseStreamFails
         expr: |
           (
-            sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[2m]))
-              > 2 * clamp_min(sum by (namespace, job, name, stream) (avg_over_time(lease_stream_readings[2m])), 1)
+            (
+              sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[2m]))
+                > 2 * clamp_min(sum by (namespace, job, name, stream) (avg_over_time(lease_stream_readings[2m])), 1)
+                or
+              sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[6m])) > 0
+                and max by (namespace, job, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 4 * 60
+                or
+              sum by (namespace, job, name, stream) (increase(lease_stream_reconnects_total[6m])) > 0
+                and max by (namespace, job, name, stream) (lease_stream_silence_seconds) > 330
+            )
+              unless
+            sum by (namespace, job, name, stream) (increase(lease_stream_handled_total[2m])) > 0
               or
-            sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[6m])) > 0
-              and max by (namespace, job, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 4 * 60
+            max by (namespace, job, name, stream) (lease_stream_failing == 1 and lease_stream_silence_seconds > 60)
               or
-            sum by (namespace, job, name, stream) (increase(lease_stream_reconnects_total[6m])) > 0
-              and max by (namespace, job, name, stream) (lease_stream_silence_seconds) > 330
+            sum by (namespace, job, name, stream) (avg_over_time(lease_stream_failing[2m])) > 0.5
+              and sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[15m])) > 0
+              and max by (namespace, job, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 30
           )
-            unless
-          sum by (namespace, job, name, stream) (increase(lease_stream_handled_total[2m])) > 0
-            or
-          max by (namespace, job, name, stream) (lease_stream_failing == 1 and lease_stream_silence_seconds > 60)
-            or
-          sum by (namespace, job, name, stream) (avg_over_time(lease_stream_failing[2m])) > 0.5
-            and sum by (namespace, job, name, stream) (increase(lease_stream_failures_total[15m])) > 0
-            and max by (namespace, job, name, stream) (max_over_time(lease_stream_silence_seconds[10m])) > 30
+            unless on (namespace, job, name, stream)
+          label_replace(max_over_time(lease_paused_seconds[2m]) > 0, "stream", "$1", "work", "(.*)")
         for: 6m
         labels:
           severity: critical
         annotations:
           summary: The stream {{ $labels.stream }} of {{ $labels.name }} keeps failing, or one of its events hangs.
           look_at: The health and the logs of the instances. For an event that hangs, a thread dump.
-          action: Repair the source or the connection to it, or fix the handling of the event. The stream continues by itself.
+          action: Repair the source or the connection to it, fix the handling of the event, or skip it. The stream continues by itself.
 
       # A position is often given up just after a start, before the first scrape. increase() can't see that step.
       - alert: LeaseStreamPositionForgotten

@@ -29,7 +29,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 @Configuration(proxyBeanMethods = false)
 @EnableScheduling
 class OrderApplication {
-    private final List<String> done = new CopyOnWriteArrayList<>();
+    final List<String> done = new CopyOnWriteArrayList<>();
 
     /** Leads while time passes, and shuts down. Returns the runs of the jobs, and the stream's event. */
     static List<String> lead(Path directory, TaskScheduler scheduler, Runnable passTime, String cron) {

@@ -1,5 +1,7 @@
 package io.leasehold.spring.metrics;
 
+import static org.awaitility.Awaitility.await;
+import io.leasehold.spring.LeaderLifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -339,7 +341,33 @@ class IncidentsTest extends RecordedTest {
         verify();
     }
 
-    private void startStaging() {
+    @Test
+@Fires("LeaseWorkPaused")
+void failingWorkIsPausedAndForgotten() throws Exception {
+Target leader = start(1, site.inMemory(Report.class, Feed.class, Queue.class)).get(0);
+LeaderLifecycle lifecycle = leader.context.getBean(LeaderLifecycle.class);
+incident();
+site.failingRuns.set(Integer.MAX_VALUE);
+site.source = Source.BAD_EVENT;
+for (int minute = 0; minute < 5; minute++) {
+leader.context.getBean(Queue.class).deliver(true);
+recorder.run(minutes(1));
+}
+await().until(() -> lifecycle.pause(LeaderLifecycle.ALL_WORK));
+recorder.run(LIMIT);
+expectAtEnd("absent(ALERTS)");
+recorder.run(minutes(112));
+expectFiring("LeaseWorkPaused");
+
+site.failingRuns.set(0);
+site.source = otherSite.source;
+lifecycle.resume(LeaderLifecycle.ALL_WORK);
+recorder.run(LIMIT);
+expectAtEnd("absent(ALERTS)");
+verify();
+}
+
+private void startStaging() {
         recorder.start("staging", "test", otherSite.inMemory());
     }
 }

@@ -1,5 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -60,11 +62,11 @@ class CandidateTest {
         assertThat(log).contains(UNSCHEDULED + " [report.send]", "@EnableScheduling", "lease.candidate=false");
     }
 
-    @Test
-    @Tag("slow")
-    void anInstanceThatIsNoCandidateTakesNoPartitions(CapturedOutput log) {
+    @ParameterizedTest
+@ValueSource(strings = {"lease.candidate=false", "lease.start-paused=true"})
+@Tag("slow") void anInstanceThatIsNoCandidateTakesNoPartitions(String property, CapturedOutput log) {
         String url = PartitionedApplication.newDatabase();
-        try (PartitionedApplication web = PartitionedApplication.start(url, new Work(), "lease.candidate=false");
+        try (PartitionedApplication web = PartitionedApplication.start(url, new Work(), property);
                 PartitionedApplication worker = PartitionedApplication.start(url, new Work())) {
             worker.awaitHeld(2);
 

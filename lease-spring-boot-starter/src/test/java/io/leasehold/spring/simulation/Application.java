@@ -157,8 +157,7 @@ final class Application {
             try {
                 Optional<Instant> time = ScheduledTime.current();
                 if (time.isPresent()) {
-                    worker.perform(work, (int)
-                            Duration.between(Instance.START, time.get()).toSeconds());
+                    worker.perform(work, Operator.unitOf(time.get()));
                 } else if (work.catchesUp()) {
                     // Any other job would rightly skip a time during this call.
                     instance.sleep(work, 2);

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /** What the manual allows the events to cost the bystanders. */
-record BystanderLimits(History history, Outcomes outcomes) implements Bystanders.Limits {
+record BystanderLimits(History history, Outcomes outcomes, Operator operator) implements Bystanders.Limits {
 
     @Override
     public int maxPause() {
@@ -21,7 +21,8 @@ record BystanderLimits(History history, Outcomes outcomes) implements Bystanders
     public boolean mayPause(int time) {
         return IntStream.rangeClosed(time - Checker.MAX_VACANCY + Checker.MAX_OFFER, time)
                         .anyMatch(outcomes::beginsExpiry)
-                || (!history.isLed(Work.BYSTANDERS, time) && outcomes.drains(Work.MAIN, time));
+                || operator.mayBePaused(Work.BYSTANDERS, time, time)
+|| (!history.isLed(Work.BYSTANDERS, time) && outcomes.drains(Work.MAIN, time));
     }
 
     @Override

@@ -295,10 +295,10 @@ final class Instance {
                 .calls();
     }
 
-    LeaderLease lease(String leaseName) {
-        return lifecycles.stream()
-                .map(LeaderLifecycle::lease)
-                .filter(lease -> lease.settings().name().equals(leaseName))
+    LeaderLease lease(String leaseName) { return lifecycle(leaseName).lease(); }
+
+LeaderLifecycle lifecycle(String leaseName) {
+return lifecycles.stream().filter(each -> each.lease().settings().name().equals(leaseName))
                 .findFirst()
                 .orElseThrow();
     }

@@ -1,5 +1,7 @@
 package io.leasehold.spring.simulation;
 
+import java.util.function.Predicate;
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -94,7 +96,8 @@ final class Simulation {
             strike(event, target);
         }
         passUntil(agenda::isEmpty, PATIENCE);
-        pass(Work.JOB_PERIOD + 30);
+        if (!passUntil(world.operator::isDone, PATIENCE)) { history.violation("Progress: a command of the operator never succeeds"); }
+pass(Work.JOB_PERIOD + 30);
         world.lastArrival = history.now;
         passUntil(
                 () -> works.stream()
@@ -144,13 +147,25 @@ final class Simulation {
             }
             case LEADER_LOSES_SOURCE -> cutOffFromSource();
             case HANG -> hang(target);
+case PAUSE -> {
+choose(target, work -> work.partition() < 0).ifPresent(work -> world.operator.pause(work, everywhere));
+yield 0;
+}
+case RUN -> {
+choose(target, Work::isJob).ifPresent(world.operator::run);
+yield 0;
+}
             default -> setTrap(event, target, everywhere ? null : leader);
         };
         settle();
         history.faults.add(new Fault(event, from, Math.max(history.now, from + duration)));
     }
 
-    /** Hits the leader of a feed, if there is one. */
+    private Optional<Work> choose(Work preferred, Predicate<Work> suits) {
+return Stream.concat(Stream.of(preferred), works.stream()).filter(suits).findFirst();
+}
+
+/** Hits the leader of a feed, if there is one. */
     private int cutOffFromSource() {
         Work feed = works.stream().filter(Work::hasSource).findFirst().orElse(works.get(0));
         Instance leader = Collections.max(live(), Comparator.comparing(each -> each.epochFor(feed)));
@@ -239,7 +254,8 @@ final class Simulation {
         for (int i = 0; i < limit && !condition.getAsBoolean(); i++) {
             tick(1);
             noteLeaders();
-        }
+if (world.operator.act(live())) { settle(); }
+}
         return condition.getAsBoolean();
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.internal.Accessor;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.work.MessageCounts;
@@ -41,7 +42,10 @@ public interface ContainerAdapter {
     @Nullable
     String handlerFailure();
 
-    void start();
+    /** See {@link DependentContainer}. Null for other containers. */
+@Nullable String mainListener();
+
+void start();
 
     void stop(Runnable whenStopped);
 

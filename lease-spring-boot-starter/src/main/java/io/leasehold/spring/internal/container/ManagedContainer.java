@@ -45,7 +45,9 @@ final class ManagedContainer {
         return container.lifecycle() == other.lifecycle();
     }
 
-    void holdBack() {
+    boolean dependsOn(String listener) { return listener.equals(container.mainListener()); }
+
+void holdBack() {
         container.holdBack();
     }
 

@@ -23,7 +23,7 @@ public final class WorkOperations {
     private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.LeaderLifecycle");
 
     /** Long enough for an idle container to stop, and shorter than the usual timeouts of HTTP proxies. */
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+    public static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     private final ContainerGroup group;
     private final LeaseJobs jobs;
@@ -54,9 +54,9 @@ public final class WorkOperations {
         return run;
     }
 
-    public boolean pause(String name) {
+    public boolean pause(String name, Duration timeout) {
         Set<String> paused = set(name, true);
-        Waits.pollWhile(() -> isRunning(paused), STOP_TIMEOUT);
+        Waits.pollWhile(() -> isRunning(paused), timeout);
         return !isRunning(paused);
     }
 
@@ -64,7 +64,7 @@ public final class WorkOperations {
         return set(name, false).stream().noneMatch(pauses::includes);
     }
 
-    /** Returns the affected names. The name of a method includes its further schedules. */
+    /** Returns the affected names. A job includes its further schedules, and a listener its retry topics. */
     private Set<String> set(String name, boolean paused) {
         if (!group.lease().keepsState()) {
             throw new IllegalStateException(
@@ -81,7 +81,8 @@ public final class WorkOperations {
         }
         Set<String> affected = new TreeSet<>(Set.of(name));
         jobs.names().stream().filter(job -> job.startsWith(name + "#")).forEach(affected::add);
-        pauses.set(term, affected, paused);
+        group.containers().stream().filter(each -> each.dependsOn(name)).forEach(each -> affected.add(each.name()));
+pauses.set(term, affected, paused);
         LOG.info("{}: an operator has {} {}", term, paused ? "paused" : "resumed", affected);
         group.followPauses();
         return affected;

@@ -152,7 +152,10 @@ final class JobControl implements LeaseJobs.Control {
             if (open == null && (record.hasCompleted(until) || (asOf != null && record.hasServed(asOf)))) {
                 return new JobRun(Outcome.ALREADY_COMPLETED, requested);
             }
-            run = new ScheduledRun(
+            if (open != null && !open.isBefore(schedule.after(record.next(), record.next()))) {
+history.missed(term, record.next(), "A later scheduled run replaces it");
+}
+run = new ScheduledRun(
                     history,
                     Objects.requireNonNullElse(open, until),
                     (own, in) -> term.equals(in),

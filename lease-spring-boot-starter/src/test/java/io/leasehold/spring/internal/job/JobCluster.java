@@ -234,7 +234,7 @@ public final class JobCluster implements AutoCloseable {
             context.close();
         }
 
-        private LeaderLifecycle lifecycle() {
+        public LeaderLifecycle lifecycle() {
             return context.getBean(LeaderLifecycle.class);
         }
     }
