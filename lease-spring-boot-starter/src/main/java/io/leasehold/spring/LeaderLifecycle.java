@@ -161,7 +161,7 @@ public final class LeaderLifecycle
      * @return whether the running work has finished
      * @throws io.leasehold.NotHolderException if this instance doesn't lead, or its term is beginning or ending
      * @throws java.util.NoSuchElementException if the name is unknown
-     * @throws IllegalStateException if the lease has no state
+     * @throws IllegalStateException if the lease has no state, or if the listener consumes the messages of another one
      */
     public boolean pause(String name) {
         return managed.operations().pause(name, WorkOperations.STOP_TIMEOUT);

@@ -1,5 +1,7 @@
 package io.leasehold.spring;
 
+import java.util.Set;
+import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
@@ -324,6 +326,9 @@ public class ListenerContainer {
 
         @Override
 public @Nullable String mainListener() { return container instanceof DependentContainer dependent ? dependent.mainListener() : null; }
+
+@Override
+public Set<String> outsideSources() { return container instanceof EndpointContainer endpoints ? endpoints.outsideSources() : Set.of(); }
 
 @Override
         public void awaitQuiet() {

@@ -35,6 +35,7 @@ groups:
           summary: No instance leads {{ $labels.name }}, so its work stands still.
           look_at: Whether instances are running. Their logs and their health say why they can't lead.
           action: Start the application, or repair the lease's store. If the application was removed, silence the alert for a day.
+          runbook: troubleshooting.md#nobody-leads
 
       # After a hand-over, Prometheus sees the old leader until it scrapes that instance again.
       - alert: LeaseHasTwoLeaders
@@ -46,6 +47,7 @@ groups:
           summary: '{{ $value }} instances lead {{ $labels.name }} at the same time.'
           look_at: The log line "joined the leader election at" of each instance. They have to name the same location and id.
           action: Stop all instances but one, and give all of them the same store. lease.store=none and H2 in memory aren't shared.
+          runbook: troubleshooting.md#both-instances-work
 
       - alert: LeaseRenewalsFail
         expr: |
@@ -64,6 +66,7 @@ groups:
           summary: '{{ $labels.instance }} could not renew the lease {{ $labels.name }} in time.'
           look_at: The instance's log, the lease's store and the network, and long pauses of the process.
           action: Repair the store, or remove the cause of the pauses. A longer lease.ttl survives both.
+          runbook: operations.md#checking-the-stores
 
       # The gauge falls only at a restart, so increase() applies. It also finds outages between two scrapes. The streak covers
       # an outage that began before the first scrape.
@@ -80,6 +83,7 @@ groups:
           summary: '{{ $labels.instance }} had several unverified renewals of the lease {{ $labels.name }}.'
           look_at: The instance's log, which names the failure. While lease_renew_unverified_streak is above 0, it continues.
           action: Repair the store or the connection to it. A leader that can't verify a renewal steps down within the ttl.
+          runbook: operations.md#checking-the-stores
 
       - alert: LeaseCommitsFail
         expr: |
@@ -93,6 +97,7 @@ groups:
           summary: 'Commits to the state of {{ $labels.name }} failed on {{ $labels.instance }}: {{ $labels.outcome }}.'
           look_at: If fenced, why another instance took over while this one still worked. If unknown, the state's store.
           action: Nothing if it happened once, because the next leader repeats the work. Otherwise repair what you found.
+          runbook: operations.md#checking-the-stores
 
       # The second case covers a container that fails after each restart, but is running at some scrapes.
       - alert: LeaseListenersStopped
@@ -108,6 +113,7 @@ groups:
           summary: '{{ $labels.instance }} leads {{ $labels.name }}, but {{ $value }} of its listener containers do not run.'
           look_at: The instance's health, which names them, and its log.
           action: Repair the connection to the broker, or the cause of a Pub/Sub handler's failures. Restart the instance if that doesn't start them.
+          runbook: operations.md#stepping-down
 
       # Summed over the instances, because the lease may move meanwhile. A single failure leaves the range too soon to fire.
       - alert: LeaseMessagesFail
@@ -124,6 +130,7 @@ groups:
           summary: All messages of the listener {{ $labels.listener }} of {{ $labels.name }} fail.
           look_at: The leader's log, which has the exceptions.
           action: Repair what the listener needs, or remove the bad messages. If only the leader is affected, make it step down.
+          runbook: operations.md#pausing-work
 
       # With the default lease.stuck-after, this fires eight minutes after the call's last progress.
       - alert: LeaseWorkHangs
@@ -135,6 +142,7 @@ groups:
           summary: '{{ $value }} calls for {{ $labels.name }} on {{ $labels.instance }} neither finish nor commit.'
           look_at: The instance's log, which names each call and shows the stack of its thread.
           action: Replace the leader, and give the blocking call a timeout. If the work just needs more time, raise lease.stuck-after or the method's stuckAfter.
+          runbook: operations.md#replacing-a-leader-that-hangs
 
       # A pause mutes the other alerts of its work. The range bridges a hand-over.
       - alert: LeaseWorkPaused
@@ -145,6 +153,7 @@ groups:
           summary: '{{ $labels.work }} of {{ $labels.name }} has been paused for more than two hours.'
           look_at: The live page, which shows each pause, and whether the leader was started with lease.start-paused.
           action: Resume the work, or silence the alert while the pause is intended.
+          runbook: operations.md#pausing-work
 
       # Epochs also count the terms of instances that ended before Prometheus saw them. An instance that has just started knows
       # no epoch yet, and one that can't read the lease knows an old one.
@@ -158,6 +167,7 @@ groups:
           summary: '{{ $labels.name }} had {{ $value }} new leaders within half an hour.'
           look_at: The reasons in lease_transitions_total, and restarts of the instances. listener_failed includes streams.
           action: Repair what the most frequent reason names. After several deployments in a row, do nothing.
+          runbook: troubleshooting.md#the-lease-keeps-changing-hands
 
       - alert: LeaseStopNotConfirmed
         expr: lease_listeners_stop_unconfirmed == 1
@@ -168,6 +178,7 @@ groups:
           summary: The work of {{ $labels.name }} on {{ $labels.instance }} did not stop when its leadership ended.
           look_at: The instance's log, which names the listeners, and a thread dump, which shows what they wait for.
           action: Restart the instance. If the work just needs more time, set a longer lease.step-down-timeout.
+          runbook: operations.md#replacing-a-leader-that-hangs
 
       # Begins only if several candidates ran for most of the last day, because a single one may be intended. Then it keeps
       # itself firing while a target of the job is down, or else for a week after the last standby.
@@ -191,6 +202,7 @@ groups:
           summary: If the leader of {{ $labels.name }} fails, no other instance can take over.
           look_at: Whether the other instances run. Their health says why they can't read the lease.
           action: Start another instance, or repair its access to the lease's store. If one is enough, silence the alert for a week.
+          runbook: operations.md#checking-the-stores
 
       # The partitions of an instance that has failed aren't free until the others notice its silence. The last case exempts a scrape job
       # without candidates while another job works on the partitions.
@@ -219,6 +231,7 @@ groups:
           summary: Some or all partitions of {{ $labels.name }} have no instance that works on them.
           look_at: Whether instances are running. Their logs and their health say why they can't take the partitions.
           action: Start the application, or repair the lease's store. If the application was removed, silence the alert for a day.
+          runbook: partitions.md#when-a-partition-fails
 
       # An instance has at most 20 of these series for each lease.
       - alert: LeasePartitionHasProblem
@@ -233,6 +246,7 @@ groups:
           summary: 'Partition {{ $labels.partition }} of {{ $labels.name }} has a problem on {{ $labels.instance }}: {{ $labels.kind }}.'
           look_at: The instance's health, which has the cause. lease_partitions_problems counts all its problems.
           action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.
+          runbook: partitions.md#when-a-partition-fails
 
       # Only the leader has a value; the others have NaN, which max ignores. The range bridges a hand-over. A long run
       # doesn't count, because LeaseWorkHangs reports one that hangs. After a pause, the job gets eight minutes again.
@@ -249,6 +263,7 @@ groups:
           summary: A run of the job {{ $labels.task }} of {{ $labels.name }} has been due for more than eight minutes.
           look_at: The leader's live page and log. They show whether the run failed or was missed, or whether another job blocks it.
           action: Fix what fails or blocks, and run the job if that run matters. The alert ends after the next completed run.
+          runbook: operations.md#running-a-job
 
       # A run that commits despite a checked exception is complete, so its job is never overdue.
       - alert: LeaseJobFails
@@ -263,6 +278,7 @@ groups:
           summary: The job {{ $labels.task }} of {{ $labels.name }} has failed, and no run has succeeded since.
           look_at: The leader's log, which has the exception.
           action: Fix what fails, and run the job if that run matters. The alert ends after the next successful run.
+          runbook: operations.md#running-a-job
 
       # An instance has the series of a job only if it schedules the job. The second case is a leader in another scrape job.
       - alert: LeaseJobNotOnLeader
@@ -281,6 +297,7 @@ groups:
           summary: The job {{ $labels.task }} runs nowhere, because the leader of {{ $labels.name }} doesn't schedule it.
           look_at: Which instance leads, and whether it has @EnableScheduling, the job's bean and the same version as the others.
           action: Schedule the job on every candidate, or set lease.candidate=false on the instances that lack it.
+          runbook: jobs.md#instances-that-never-lead
 
       # A broken connection of a healthy stream is a failure too, so failures alone say little. The four cases are:
       # 1. Each reading fails more than once a minute, and no event commits.
@@ -320,6 +337,7 @@ groups:
           summary: The stream {{ $labels.stream }} of {{ $labels.name }} keeps failing, or one of its events hangs.
           look_at: The health and the logs of the instances. For an event that hangs, a thread dump.
           action: Repair the source or the connection to it, fix the handling of the event, or skip it. The stream continues by itself.
+          runbook: operations.md#skipping-a-bad-event
 
       # A position is often given up just after a start, before the first scrape. increase() can't see that step.
       - alert: LeaseStreamPositionForgotten
@@ -334,3 +352,4 @@ groups:
           summary: The stream {{ $labels.stream }} of {{ $labels.name }} gave up a position, so events may be lost or repeated.
           look_at: The log of {{ $labels.instance }}, which has the time and the partition.
           action: Compare your data with the source. Let the source keep its events for longer than an outage lasts.
+          runbook: operations.md#setting-a-checkpoint

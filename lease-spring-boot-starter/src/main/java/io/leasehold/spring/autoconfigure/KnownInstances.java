@@ -30,7 +30,10 @@ final class KnownInstances extends PartitionsLifecycle implements LeaseInstances
         PartitionWiring.of(partitions).publishNote(() -> own().collect(Collectors.joining("\n")));
     }
 
-    /** With a single lease, the partitions do no work, so the shutdown doesn't wait for them. */
+    @Override
+boolean hasWork() { return false; }
+
+/** With a single lease, the partitions do no work, so the shutdown doesn't wait for them. */
     @Override
     public int getPhase() {
         return leases.size() == 1 ? LeaderLifecycle.PHASE : super.getPhase();

@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import java.util.Set;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.Acknowledgements;
@@ -37,7 +38,8 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
     private final ApplicationContext context;
     private final boolean matchesWildcard;
     private final Map<AbstractEndpoint, InboundEndpoint> sources = new ConcurrentHashMap<>();
-    private volatile List<AbstractEndpoint> endpoints = List.of();
+    private final Set<String> outsideSources = ConcurrentHashMap.newKeySet();
+private volatile List<AbstractEndpoint> endpoints = List.of();
     private volatile boolean followed;
     private volatile boolean stopping;
     private volatile boolean stoppedConsumers;
@@ -54,7 +56,11 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
         return endpoints;
     }
 
-    final void setEndpoints(Collection<AbstractEndpoint> current) {
+    /** {@link FlowWarnings} fills the set. */
+@Override
+public final Set<String> outsideSources() { return outsideSources; }
+
+final void setEndpoints(Collection<AbstractEndpoint> current) {
         endpoints = current.stream()
                 .sorted(Comparator.comparingInt(Phased::getPhase))
                 .toList();

@@ -66,7 +66,9 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
                                 "Its messages change threads in " + channel + ". A hand-over doesn't wait for"
                                         + " them, and can't return them to the source. Use a DirectChannel"));
             } else if (endpoint instanceof EventDrivenConsumer consumer) {
-                graph.sourcesOf(consumer.getInputChannel()).stream()
+                List<String> sources = graph.sourcesOf(consumer.getInputChannel());
+group.outsideSources().addAll(sources);
+sources.stream()
                         .filter(source -> !following.contains(source))
                         .forEach(source -> warnings.add(
                                 "Its source '" + source + "' doesn't follow it, so a standby receives messages"
@@ -74,7 +76,9 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
                                         + " lease.listeners"));
             }
         }
-        warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
+        group.endpoints().forEach(own -> group.outsideSources().remove(String.valueOf(own.getBeanName())));
+group.outsideSources().remove(group.name());
+warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
     }
 
     private static boolean changesThread(MessageChannel channel) {

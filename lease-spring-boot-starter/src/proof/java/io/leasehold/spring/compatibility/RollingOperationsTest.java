@@ -1,5 +1,6 @@
 package io.leasehold.spring.compatibility;
 
+import org.springframework.util.StringUtils;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import static org.awaitility.Awaitility.await;
@@ -39,7 +40,7 @@ await().until(() -> lifecycle.pause(LeaderLifecycle.ALL_WORK));
 first.runUntil(at("01 03:00"));
 FutureTask<List<String>> old = new FutureTask<>(() -> JobRecordsTest.lead(Build.of(Release.TYPED_CHECKPOINTS), directory, "01 04:00", "01 05:00"));
 Workers.SHARED.execute(old);
-await().until(() -> log.getAll().contains("on standby"));
+await().until(() -> StringUtils.countOccurrencesOf(log.getAll(), "joined the leader election") == 2);
 
 for (String job : List.of("cron", "rate", "rate", "failing")) {
 lifecycle.runJob("reports." + job);

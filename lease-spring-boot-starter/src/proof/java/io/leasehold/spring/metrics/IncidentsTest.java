@@ -343,7 +343,17 @@ class IncidentsTest extends RecordedTest {
 
     @Test
 @Fires("LeaseWorkPaused")
-void failingWorkIsPausedAndForgotten() throws Exception {
+void aPauseIsForgotten() throws Exception {
+Target leader = start(1, site.inMemory(Report.class)).get(0);
+incident();
+leader.context.getBean(LeaderLifecycle.class).pause("site.Report.send");
+recorder.run(minutes(121));
+recorder.recording.extend(minutes(27));
+verify();
+}
+
+@Test
+void failingWorkIsPausedAndRepaired() throws Exception {
 Target leader = start(1, site.inMemory(Report.class, Feed.class, Queue.class)).get(0);
 LeaderLifecycle lifecycle = leader.context.getBean(LeaderLifecycle.class);
 incident();
@@ -355,15 +365,14 @@ recorder.run(minutes(1));
 }
 await().until(() -> lifecycle.pause(LeaderLifecycle.ALL_WORK));
 recorder.run(LIMIT);
-expectAtEnd("absent(ALERTS)");
-recorder.run(minutes(112));
-expectFiring("LeaseWorkPaused");
+
+
 
 site.failingRuns.set(0);
 site.source = otherSite.source;
 lifecycle.resume(LeaderLifecycle.ALL_WORK);
 recorder.run(LIMIT);
-expectAtEnd("absent(ALERTS)");
+
 verify();
 }
 

@@ -1,5 +1,7 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.listener.EndpointContainer;
+import java.util.Set;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.internal.Accessor;
 import io.leasehold.spring.internal.listener.RetryingContainer;
@@ -44,6 +46,9 @@ public interface ContainerAdapter {
 
     /** See {@link DependentContainer}. Null for other containers. */
 @Nullable String mainListener();
+
+/** See {@link EndpointContainer}. Empty for other containers. */
+Set<String> outsideSources();
 
 void start();
 

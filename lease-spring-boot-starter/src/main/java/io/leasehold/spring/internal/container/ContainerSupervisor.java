@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import java.util.function.Predicate;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.internal.LeaseClock;
@@ -31,7 +32,7 @@ final class ContainerSupervisor {
             LeaderLease lease,
             Lease term,
             ListenerStopPolicy onStop,
-            Pauses pauses,
+            Predicate<ManagedContainer> mustPause,
             LeaseRuntime runtime,
             Runnable onFailure) {}
 
@@ -154,7 +155,7 @@ final class ContainerSupervisor {
         if (!isWanted()) {
             return;
         }
-        if (setup.pauses.includes(container.name())) {
+        if (setup.mustPause.test(container)) {
             pause();
         } else if (isPaused()) {
             resume();
@@ -215,7 +216,7 @@ final class ContainerSupervisor {
 
     /** Asked when a queued start has its turn. */
     private boolean mayStart() {
-        startWasPaused = setup.pauses.includes(container.name());
+        startWasPaused = setup.mustPause.test(container);
         return isWanted() && !startWasPaused;
     }
 

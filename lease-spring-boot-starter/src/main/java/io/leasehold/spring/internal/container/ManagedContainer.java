@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import java.util.Set;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.stream.StreamLifecycle;
 import io.leasehold.spring.internal.work.FailureStreak;
@@ -46,6 +47,8 @@ final class ManagedContainer {
     }
 
     boolean dependsOn(String listener) { return listener.equals(container.mainListener()); }
+
+Set<String> outsideSources() { return container.outsideSources(); }
 
 void holdBack() {
         container.holdBack();

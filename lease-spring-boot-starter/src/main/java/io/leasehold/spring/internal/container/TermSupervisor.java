@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.work.Pauses;
 import io.leasehold.Lease;
 import io.leasehold.internal.term.Term;
 import io.leasehold.internal.term.Terms;
@@ -43,7 +44,7 @@ final class TermSupervisor {
         this.term = Terms.of(term);
         this.runtime = runtime;
         this.setup = new ContainerSupervisor.Setup(
-                group.lease(), term, onStop, group.admission().pauses(), runtime, this::containerFailed);
+                group.lease(), term, onStop, this::mustPause, runtime, this::containerFailed);
         group.streaks().forEach(FailureStreak::resume);
     }
 
@@ -74,7 +75,15 @@ final class TermSupervisor {
         supervisors.values().forEach(supervisor -> runtime.tryRun(supervisor::proceed));
     }
 
-    /** True for a container that isn't supervised yet. */
+    /** A container that consumes the messages of others stops after them, or their last messages would fail. */
+private boolean mustPause(ManagedContainer container) {
+Pauses pauses = group.admission().pauses();
+return pauses.includes(container.name())
+&& (container.outsideSources().isEmpty() || !container.isRunning()
+|| group.containers().stream().filter(other -> pauses.includes(other.name()) && other.outsideSources().isEmpty()).allMatch(ManagedContainer::isQuiet));
+}
+
+/** True for a container that isn't supervised yet. */
     boolean matches(ManagedContainer container, Predicate<ContainerSupervisor> condition) {
         ContainerSupervisor supervisor = supervisors.get(container.name());
         return supervisor == null || condition.test(supervisor);
