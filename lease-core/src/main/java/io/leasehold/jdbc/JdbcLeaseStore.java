@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.store.ConditionalLeaseStore;
@@ -158,7 +159,9 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
                     return Optional.empty();
                 }
                 TableCheck.requireExactName(name, result, table);
-                return Optional.of(LeaseRow.read(result));
+                LeaseRow row = LeaseRow.read(result);
+                TableCheck.requireLastRow(result, table);
+                return Optional.of(row);
             }
         }
     }
@@ -180,12 +183,20 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         boolean handOver = next.released() || next.sequence() == 0;
         try {
             boolean isWritten = expected.contents().isEmpty()
-                    ? sessions.call(session -> insert(session, row, handOver))
+                    ? insert(row, handOver)
                     : sessions.call(session -> update(session, LeaseRow.parse(expected.contents()), row, handOver));
             return isWritten ? new LeaseSnapshot(location(), next.epoch(), row.contents(), next, next.ttl()) : null;
         } catch (SQLException e) {
             throw failure("may or may not have been written for epoch " + next.epoch(), e);
         }
+    }
+
+    private boolean insert(LeaseRow row, boolean handOver) throws SQLException {
+        Dialect dialect = sessions.dialect();
+        return sessions.call(session -> {
+            tableCheck.requireKey(session, dialect, table, true);
+            return insert(session, row, handOver);
+        });
     }
 
     private boolean insert(Session session, LeaseRow row, boolean handOver) throws SQLException {

@@ -53,6 +53,9 @@ public final class JdbcStateStore extends ConditionalStateStore {
      */
     private volatile @Nullable Dialect termDialect;
 
+    /** Identifies the table in which the term has opened. */
+    private volatile TableFacts termTable = TableFacts.UNKNOWN;
+
     JdbcStateStore(StateTable shared, String name, boolean isPartition) {
         this.shared = shared;
         this.transactions = new JdbcTransactions(this, shared, name);
@@ -149,7 +152,9 @@ public final class JdbcStateStore extends ConditionalStateStore {
                 return Optional.empty();
             }
             TableCheck.requireExactName(name, result, table);
-            return Optional.of(record(result, known));
+            StateRecord found = record(result, known);
+            TableCheck.requireLastRow(result, table);
+            return Optional.of(found);
         }
     }
 
@@ -197,6 +202,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private boolean openTerm(Session session, Dialect dialect, @Nullable StateRecord expected, StateRecord next)
             throws SQLException {
+        TableFacts facts = shared.facts(session, dialect, expected == null, isPartition);
         Dialect adapted = shared.adapt(session, dialect, isPartition);
         boolean opened;
         if (expected == null) {
@@ -208,8 +214,19 @@ public final class JdbcStateStore extends ConditionalStateStore {
         }
         if (opened) {
             termDialect = adapted;
+            termTable = facts;
         }
         return opened;
+    }
+
+    @Override
+    protected Storage storage() {
+        try {
+            Dialect dialect = dialect();
+            return call(session -> TableFacts.read(session, dialect, table)).since(termTable);
+        } catch (SQLException e) {
+            throw failure("could not be read", e);
+        }
     }
 
     @Override

@@ -15,6 +15,9 @@ final class StateTable {
     final JdbcStores.Options options;
     final TableIdentity identity;
 
+    /** As last read. A partition that takes over an existing row saves the query. */
+    private volatile @Nullable TableFacts facts;
+
     private volatile @Nullable Dialect adapted;
 
     StateTable(DataSource dataSource, SessionExecutor sessions, TableCheck check, JdbcStores.Options options) {
@@ -36,6 +39,17 @@ final class StateTable {
             identity.lookUp(session, dialect);
             known = dialect.adaptTo(session, options.stateTable());
             adapted = known;
+        }
+        return known;
+    }
+
+    /** Returns the facts, if the table's key lets a term open. */
+    TableFacts facts(Session session, Dialect dialect, boolean inserts, boolean mayReuse) throws SQLException {
+        TableFacts known = facts;
+        if (known == null || inserts || !mayReuse) {
+            facts = null;
+            known = check.requireKey(session, dialect, options.stateTable(), inserts);
+            facts = known;
         }
         return known;
     }

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import org.slf4j.LoggerFactory;
 import io.leasehold.internal.sql.Dialect;
 import java.sql.ResultSet;
 import java.sql.SQLDataException;
@@ -11,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class TableCheck {
     private final SessionExecutor sessions;
     private final Set<String> checked = ConcurrentHashMap.newKeySet();
+    private final Set<String> hadKey = ConcurrentHashMap.newKeySet();
     private volatile boolean warned;
 
     TableCheck(SessionExecutor sessions) {
@@ -31,9 +33,50 @@ final class TableCheck {
             session.execute("select " + columns + " from " + table + " where name = ''");
             session.execute("update " + table + " set sequence = sequence where name = '' and name = '-'");
             session.execute("insert into " + table + " select * from " + table + " where name = '' and name = '-'");
+            if (!facts(session, dialect, table).hasKey()) {
+                LoggerFactory.getLogger(TableCheck.class).warn("{}", new MissingKey(table).getMessage());
+            }
             return true;
         });
         checked.add(table);
+    }
+
+    private TableFacts facts(Session session, Dialect dialect, String table) throws SQLException {
+        TableFacts facts = TableFacts.read(session, dialect, table);
+        if (facts.hasKey()) {
+            hadKey.add(table);
+        }
+        return facts;
+    }
+
+    /**
+     * Without a key, two instances could each insert a row. An update needs no key, but waits for one that has disappeared,
+     * because PostgreSQL restores the keys after the rows of all tables.
+     */
+    TableFacts requireKey(Session session, Dialect dialect, String table, boolean inserts) throws SQLException {
+        TableFacts facts = facts(session, dialect, table);
+        if (!facts.hasKey() && (inserts || hadKey.contains(table))) {
+            throw new MissingKey(table);
+        }
+        return facts;
+    }
+
+    /** Refuses a second row of one name, because each row could have a leader. */
+    static void requireLastRow(ResultSet rows, String table) throws SQLException {
+        if (rows.next()) {
+            throw new MissingKey(table);
+        }
+    }
+
+    /** Its message names the remedy. */
+    static final class MissingKey extends SQLException {
+        private static final long serialVersionUID = 1L;
+
+        MissingKey(String table) {
+            super("The table " + table + " has no unique key on its column 'name'. If a restore is running, wait for its"
+                    + " end. Otherwise stop all instances, leave one row for each name, and run: alter table " + table
+                    + " add unique (name)");
+        }
     }
 
     /**

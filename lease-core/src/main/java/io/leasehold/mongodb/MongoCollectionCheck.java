@@ -16,6 +16,7 @@ import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Updates;
+import org.bson.BsonValue;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,6 +41,7 @@ final class MongoCollectionCheck {
     private final Supplier<BsonDocument> samples;
     private final AtomicBoolean warned = new AtomicBoolean();
     private volatile boolean acceptsSamples;
+    private volatile @Nullable BsonValue uuid;
 
     /** @param samples makes documents like those of the store, each with a new id */
     MongoCollectionCheck(
@@ -103,6 +105,22 @@ final class MongoCollectionCheck {
     void runWithRemoval(Bson own) {
         run(own);
         calls.run("remove", () -> collection.deleteOne(NO_DOCUMENT));
+    }
+
+    /**
+     * Returns the collection's UUID, or null like {@link #describe}.
+     *
+     * @param mayReuse whether an earlier result is good enough
+     */
+    @Nullable
+    BsonValue uuid(boolean mayReuse) {
+        if (!mayReuse || (uuid == null && !warned.get())) {
+            BsonDocument found = calls.<@Nullable BsonDocument>run("listCollections", this::describe);
+            BsonValue now = found == null ? null : found.getDocument("info", new BsonDocument()).get("uuid");
+            uuid = now;
+            return now;
+        }
+        return uuid;
     }
 
     /** Null if the collection doesn't exist, or if the user may not see its options. */

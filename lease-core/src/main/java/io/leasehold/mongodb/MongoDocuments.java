@@ -51,7 +51,7 @@ final class MongoDocuments implements VersionedStore {
     private final MongoCollection<BsonDocument> majority;
     private final MongoCollection<BsonDocument> linearizable;
     private final MongoCalls calls;
-    private final MongoCollectionCheck check;
+    final MongoCollectionCheck check;
     private volatile boolean standalone;
 
     /**

@@ -1,6 +1,7 @@
 package io.leasehold.mongodb;
 
 import com.mongodb.ReadConcern;
+import org.bson.BsonValue;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateRecord;
@@ -8,7 +9,6 @@ import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.versioned.VersionedStateStore;
-import io.leasehold.versioned.VersionedStore;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -25,7 +25,7 @@ final class MongoStateStore implements StateStore {
 
     /** What the states of one {@link MongoStores} share. */
     record Server(
-            VersionedStore documents,
+            MongoDocuments documents,
             OpenTransactions transactions,
             Function<String, Fences> fences,
             MongoCollectionCheck fencesCheck) {}
@@ -45,7 +45,7 @@ final class MongoStateStore implements StateStore {
         this.name = name;
         this.initialFences = initialFences;
         this.fences = server.fences().apply(name);
-        this.document = new StateDocument(server.documents(), name, fences);
+        this.document = new StateDocument(server.documents(), name, fences, initialFences == FENCES_OF_PARTITION);
     }
 
     @Override
@@ -118,9 +118,16 @@ final class MongoStateStore implements StateStore {
     private static final class StateDocument extends VersionedStateStore {
 
         private final Fences fences;
+        private final MongoCollectionCheck collection;
+        private final boolean isPartition;
 
-        StateDocument(VersionedStore documents, String name, Fences fences) {
+        /** Identifies the collection in which the term has opened; null if that is unknown. */
+        private volatile @Nullable BsonValue termCollection;
+
+        StateDocument(MongoDocuments documents, String name, Fences fences, boolean isPartition) {
             super(documents, name);
+            this.collection = documents.check;
+            this.isPartition = isPartition;
             this.fences = fences;
         }
 
@@ -140,6 +147,34 @@ final class MongoStateStore implements StateStore {
             if (expected != null && expected.sameTerm(next)) {
                 return super.write(expected, next);
             }
+            BsonValue uuid = uuid(isPartition);
+            boolean opened = openTerm(expected, next);
+            if (opened) {
+                // The write may have created the collection.
+                termCollection = uuid == null ? uuid(true) : uuid;
+            }
+            return opened;
+        }
+
+        /** All members of a replica set have the same UUID. */
+        @Override
+        protected Storage storage() {
+            BsonValue before = termCollection;
+            if (before == null) {
+                return Storage.REPLACED;
+            }
+            return before.equals(uuid(false)) ? Storage.SAME : Storage.RESTORING;
+        }
+
+        private @Nullable BsonValue uuid(boolean mayReuse) {
+            try {
+                return collection.uuid(mayReuse);
+            } catch (RuntimeException e) {
+                throw new StateStoreException("Can't identify the collection of " + location() + ": " + e.getMessage(), e);
+            }
+        }
+
+        private boolean openTerm(@Nullable StateRecord expected, StateRecord next) {
             fences.seal(expected, next);
             Map<String, String> newer = expected == null ? null : fences.entriesAfter(expected, ReadConcern.LOCAL);
             if (expected == null || newer == null) {

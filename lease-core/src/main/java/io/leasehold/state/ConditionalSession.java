@@ -1,5 +1,7 @@
 package io.leasehold.state;
 
+import io.leasehold.internal.RestoreMark;
+import io.leasehold.state.ConditionalStateStore.Storage;
 import io.leasehold.internal.sql.CombinedCheck;
 import io.leasehold.internal.sql.StateQueries;
 import io.leasehold.store.StateVersion;
@@ -46,6 +48,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
 
     private volatile StateRecord last;
     private volatile boolean setBack;
+    private volatile boolean restoring;
     private long sequence;
 
     ConditionalSession(ConditionalStateStore store, StateRecord opened) {
@@ -60,9 +63,12 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
         return last.entries();
     }
 
-    /** None after the database has lost writes, so that the next term accepts the older state. */
+    /** None after the database has lost writes, so that the next term accepts the older state. See also {@link RestoreMark}. */
     @Override
     public StateVersion version() {
+        if (restoring) {
+            return new StateVersion(opened.epoch(), RestoreMark.SEQUENCE);
+        }
         return setBack ? StateVersion.NONE : last.version();
     }
 
@@ -76,7 +82,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
         StateRecord known = last;
         StateRecord found = store.read();
         if (!isOwn(found, known)) {
-            logLoss(found, known);
+            prepareRewrite(found, known);
             write(found, UnaryOperator.identity());
         }
     }
@@ -102,7 +108,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
             if (basis != null && isOwn(basis, known)) {
                 before = basis.entries();
             } else {
-                logLoss(basis, known);
+                prepareRewrite(basis, known);
                 before = last.entries();
             }
         }
@@ -160,6 +166,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
             }
             boolean older = found.version().compareTo(known.version()) < 0;
             if (older && store.isTransactional() && !setBack) {
+                restoring = store.storage() == Storage.RESTORING;
                 setBack = true;
                 LOG.warn(
                         "The state at {} is back at {}, although epoch {} had written {}. The database has lost its"
@@ -176,7 +183,18 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
         return false;
     }
 
-    private void logLoss(@Nullable StateRecord found, StateRecord known) {
+    /** Ends the term instead if the work behind its checkpoints may be gone too. */
+    private void prepareRewrite(@Nullable StateRecord found, StateRecord known) {
+        Storage storage = store.storage();
+        if (storage != Storage.SAME) {
+            restoring = storage == Storage.RESTORING;
+            LOG.warn(
+                    "The state at {} is gone, and its table or collection seems to have been dropped, as in a restore."
+                            + " Epoch {} ends, and the next term waits for the restored state",
+                    store.location(),
+                    opened.epoch());
+            throw new StateFenceException(store.location(), opened.epoch());
+        }
         LOG.warn(
                 "The state at {} is {}, although epoch {} had written {}; it is written again",
                 store.location(),

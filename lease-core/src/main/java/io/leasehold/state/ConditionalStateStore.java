@@ -106,6 +106,26 @@ public abstract class ConditionalStateStore implements StateStore {
         }
     }
 
+    /**
+     * Asked when the leader finds its state missing or older. May do I/O.
+     *
+     * @return what has happened to the state's table or collection since the term opened
+     * @throws StateStoreException if the store doesn't answer
+     */
+    protected Storage storage() {
+        return Storage.SAME;
+    }
+
+    /** What has happened to a state's table or collection. */
+    public enum Storage {
+        /** Nothing. The leader writes a missing state again. */
+        SAME,
+        /** It is another one. The leader doesn't write a missing state again, which would displace that of a backup. */
+        REPLACED,
+        /** It is another one, and a restore may yet overwrite the application's data. An operator has to confirm its end. */
+        RESTORING
+    }
+
     /** {@return the state's database, or null if transactions can't include the state} */
     protected @Nullable Database database() {
         return null;

@@ -1,5 +1,6 @@
 package io.leasehold.internal.election;
 
+import io.leasehold.internal.RestoreMark;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateStore;
@@ -129,6 +130,12 @@ public final class StoreValidator {
         if (found.epoch() == 0 && head.equals(StateHead.NONE)) {
             // Both are new, or both were lost. A process that has just started can't tell the difference.
             return StateVersion.NONE;
+        }
+        if (named.sequence() == RestoreMark.SEQUENCE) {
+            loss = "The state at " + states.location() + " was dropped or restored under its leader. No instance leads,"
+                    + " because the rest of a restore would overwrite its work. When the restore has finished, empty the"
+                    + " field 'state' in the lease at " + candidate.store().location() + ".";
+            throw new StateStoreException(loss);
         }
         if (!head.newest().equals(StateVersion.NONE) && states.isTransactional()) {
             // A database that has lost its last checkpoints has also lost the work that was committed with them.

@@ -57,6 +57,15 @@ public abstract class Dialect {
         return this;
     }
 
+    /**
+     * Returns a query for three facts of an ordinary table, or null if there is none: a value that changes if the table is
+     * created again, whether a unique key covers the name but not the epoch, and the server. The server is empty if
+     * a restore adds the keys last, which shows its end. The parameters are those of {@link #tableIdentity}, and may repeat.
+     */
+    public @Nullable String tableFacts() {
+        return null;
+    }
+
     /** Upgrades the state table of an earlier release. Leasehold also works without the upgrade. */
     public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {}
 

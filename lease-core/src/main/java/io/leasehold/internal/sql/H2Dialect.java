@@ -78,6 +78,18 @@ final class H2Dialect extends Dialect {
         }
     }
 
+    /** H2 doesn't record the creation of a table. */
+    @Override
+    public String tableFacts() {
+        return """
+                select '', exists (select 1 from information_schema.index_columns i
+                where i.table_name = t.table_name and i.table_schema = t.table_schema and is_unique group by index_name
+                having bool_or(upper(column_name) = 'NAME') and every(upper(column_name) <> 'EPOCH')), ''
+                from information_schema.tables t where table_type = 'BASE TABLE' and storage_type <> 'TABLE LINK'
+                and upper(table_name) = upper(?) and upper(table_schema) = upper(coalesce(nullif(?, ''), current_schema))
+                """;
+    }
+
     @Override
     public String tableIdentity() {
         return """

@@ -87,6 +87,18 @@ class MysqlDialect extends Dialect {
         return new MysqlDialect(packetBytes(session));
     }
 
+    /** The time has whole seconds, and an alter statement can change it too. */
+    @Override
+    public String tableFacts() {
+        return """
+                select unix_timestamp(create_time), exists (select 1 from information_schema.statistics
+                where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and non_unique = 0 group by index_name
+                having sum(coalesce(column_name, 'name') = 'name') > 0 and sum(column_name <=> 'epoch') = 0),
+                concat_ws('/', @@server_id, @@hostname, @@port) from information_schema.tables
+                where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and table_type <> 'VIEW'
+                """;
+    }
+
     static long packetBytes(SqlSession session) throws SQLException {
         return Long.parseLong(session.value("select @@max_allowed_packet"));
     }

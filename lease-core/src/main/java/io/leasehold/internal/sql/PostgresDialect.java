@@ -37,6 +37,17 @@ final class PostgresDialect extends Dialect {
             where i.indisunique and i.indisvalid and i.indpred is null and i.indexprs is null
             and i.indnatts = i.indnkeyatts and a.attnum = any (i.indkey) and i.indrelid =\s""";
 
+    /** Finds the key of {@link #tableFacts}. An index on an expression gets the benefit of the doubt. */
+    private static final String NAME_KEY = """
+            select 1 from pg_index i where (i.indisunique or i.indisexclusion) and (i.indexprs is not null
+            or array['name'] = array(select attname::text from pg_attribute where attrelid = i.indrelid
+            and attname in ('name', 'epoch') and attnum = any (i.indkey[0:i.indnkeyatts - 1]))) and i.indrelid =\s""";
+
+    private static final String FROM_TABLE = """
+            from pg_class c join pg_namespace n on n.oid = c.relnamespace
+            where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid))
+            """;
+
     /** The result of {@link #EPOCH_KEY}; empty if the table has no such index. */
     private final String epochKey;
 
@@ -107,6 +118,11 @@ final class PostgresDialect extends Dialect {
         }
     }
 
+    @Override
+    public String tableFacts() {
+        return "select c.oid, c.relkind <> 'r' or exists (" + NAME_KEY + "c.oid), '' " + FROM_TABLE;
+    }
+
     private static String findEpochKey(String stateTable) {
         return EPOCH_KEY + "to_regclass('" + stateTable + "')";
     }
@@ -117,11 +133,12 @@ final class PostgresDialect extends Dialect {
 
     /**
      * Adds the index on the epoch. It checks for the index before it locks the table, because the lock blocks the
-     * commits of all leases. It checks again under the lock, because another instance may be starting too.
+     * commits of all leases. It checks again under the lock, because another instance may be starting too. It skips a
+     * table without its key, because a restore is about to add both.
      */
     @Override
     public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {
-        String isMissing = "not exists (" + findEpochKey(stateTable) + ")";
+        String isMissing = "not exists (" + findEpochKey(stateTable) + ") and exists (" + NAME_KEY + "to_regclass('" + stateTable + "'))";
         try {
             execute(
                     connection,
@@ -267,10 +284,7 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public String presumedIdentity() {
-        return "select " + identityOf("c.oid") + " " + """
-                from pg_class c join pg_namespace n on n.oid = c.relnamespace
-                where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid))
-                """;
+        return "select " + identityOf("c.oid") + " " + FROM_TABLE;
     }
 
     static String identityOf(String oid) {
