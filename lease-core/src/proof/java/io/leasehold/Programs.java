@@ -21,7 +21,9 @@ public final class Programs {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            assertThat(process.waitFor(2, TimeUnit.MINUTES)).as("%s ends", command).isTrue();
+            assertThat(process.waitFor(2, TimeUnit.MINUTES))
+                    .as("%s ends", command)
+                    .isTrue();
             String text = Files.readString(output);
             assertThat(process.exitValue()).as("%s: %s", command, text).isZero();
             return text;

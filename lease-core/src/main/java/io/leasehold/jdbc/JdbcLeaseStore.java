@@ -1,7 +1,7 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.MemberNames;
+import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseRecord;

@@ -72,7 +72,8 @@ final class Remedies {
                 "The database rejects writes, because it is a replica or was set to read-only. This doesn't mean that"
                         + " the lease is free. Connect to the primary, or wait until it accepts writes again.";
             case POOLER -> "The server and the driver disagree about a prepared statement. " + SqlFailure.POOLER_ADVICE;
-            case DUPLICATE, CONFLICT, ABORTED, OTHER -> failure instanceof TableCheck.MissingKey ? failure.getMessage() : null;
+            case DUPLICATE, CONFLICT, ABORTED, OTHER ->
+                failure instanceof TableCheck.MissingKey ? failure.getMessage() : null;
         };
     }
 }

@@ -1,12 +1,12 @@
 package io.leasehold.jdbc;
 
-import org.slf4j.LoggerFactory;
 import io.leasehold.internal.sql.Dialect;
 import java.sql.ResultSet;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.LoggerFactory;
 
 /** Checks that a table exists and may be read and written, with statements that change no row. Thread-safe. */
 final class TableCheck {
@@ -73,7 +73,8 @@ final class TableCheck {
         private static final long serialVersionUID = 1L;
 
         MissingKey(String table) {
-            super("The table " + table + " has no unique key on its column 'name'. If a restore is running, wait for its"
+            super("The table " + table
+                    + " has no unique key on its column 'name'. If a restore is running, wait for its"
                     + " end. Otherwise stop all instances, leave one row for each name, and run: alter table " + table
                     + " add unique (name)");
         }

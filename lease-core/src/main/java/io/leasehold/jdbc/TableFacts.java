@@ -1,8 +1,8 @@
 package io.leasehold.jdbc;
 
-import io.leasehold.state.ConditionalStateStore.Storage;
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.SqlFailure;
+import io.leasehold.state.ConditionalStateStore.Storage;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -35,7 +35,9 @@ record TableFacts(String creation, boolean hasKey, String server) {
                 statement.setString(i + 1, table.substring(0, Math.max(0, dot)));
             }
             try (ResultSet row = statement.executeQuery()) {
-                return row.next() ? new TableFacts(String.valueOf(row.getString(1)), row.getBoolean(2), row.getString(3)) : UNKNOWN;
+                return row.next()
+                        ? new TableFacts(String.valueOf(row.getString(1)), row.getBoolean(2), row.getString(3))
+                        : UNKNOWN;
             }
         } catch (SQLException e) {
             if (SqlFailure.isOperational(e) || e instanceof SQLTimeoutException) {

@@ -16,7 +16,6 @@ import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Updates;
-import org.bson.BsonValue;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,6 +23,7 @@ import java.util.function.Supplier;
 import org.bson.BsonArray;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
+import org.bson.BsonValue;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -116,7 +116,9 @@ final class MongoCollectionCheck {
     BsonValue uuid(boolean mayReuse) {
         if (!mayReuse || (uuid == null && !warned.get())) {
             BsonDocument found = calls.<@Nullable BsonDocument>run("listCollections", this::describe);
-            BsonValue now = found == null ? null : found.getDocument("info", new BsonDocument()).get("uuid");
+            BsonValue now = found == null
+                    ? null
+                    : found.getDocument("info", new BsonDocument()).get("uuid");
             uuid = now;
             return now;
         }

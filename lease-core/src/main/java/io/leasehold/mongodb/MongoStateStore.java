@@ -1,7 +1,6 @@
 package io.leasehold.mongodb;
 
 import com.mongodb.ReadConcern;
-import org.bson.BsonValue;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateRecord;
@@ -12,6 +11,7 @@ import io.leasehold.versioned.VersionedStateStore;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.bson.BsonValue;
 import org.jspecify.annotations.Nullable;
 
 /** A state in one document, which the application's transactions include through {@link Fences}. Thread-safe. */
@@ -170,7 +170,8 @@ final class MongoStateStore implements StateStore {
             try {
                 return collection.uuid(mayReuse);
             } catch (RuntimeException e) {
-                throw new StateStoreException("Can't identify the collection of " + location() + ": " + e.getMessage(), e);
+                throw new StateStoreException(
+                        "Can't identify the collection of " + location() + ": " + e.getMessage(), e);
             }
         }
 

@@ -82,7 +82,7 @@ public final class MongoStores {
         }
     }
 
-    private final MongoDocuments documents; 
+    private final MongoDocuments documents;
     private final MongoStateStore.Server states;
 
     private MongoStores(MongoClient client, Options options) {

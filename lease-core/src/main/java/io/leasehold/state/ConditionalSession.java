@@ -1,9 +1,9 @@
 package io.leasehold.state;
 
 import io.leasehold.internal.RestoreMark;
-import io.leasehold.state.ConditionalStateStore.Storage;
 import io.leasehold.internal.sql.CombinedCheck;
 import io.leasehold.internal.sql.StateQueries;
+import io.leasehold.state.ConditionalStateStore.Storage;
 import io.leasehold.store.StateVersion;
 import java.sql.Connection;
 import java.time.Duration;

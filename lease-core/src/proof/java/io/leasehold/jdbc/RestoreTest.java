@@ -11,12 +11,11 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Programs;
 import io.leasehold.SteppedLeases;
 import io.leasehold.internal.sql.Dialects;
+import io.leasehold.state.ConditionalStateStore.Storage;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
-import io.leasehold.state.ConditionalStateStore.Storage;
-import org.junit.jupiter.api.AfterEach;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -24,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -76,7 +76,9 @@ class RestoreTest {
         boolean ledEarly = isLed();
         postgres("pg_restore", "--section=post-data", "dump");
 
-        assertThat(ledEarly).as("while the application's tables may still be empty").isFalse();
+        assertThat(ledEarly)
+                .as("while the application's tables may still be empty")
+                .isFalse();
         assertResumesWith(SAVED);
         assertThat(postgres("pg_dump", "-s", "-t", states)).doesNotContain("CREATE UNIQUE INDEX");
     }
@@ -114,7 +116,8 @@ class RestoreTest {
 
     @Test
     void theTableOfAnotherServerIsNoRestore() {
-        assertThat(new TableFacts("2", true, "replica").since(new TableFacts("1", true, "primary"))).isEqualTo(Storage.REPLACED);
+        assertThat(new TableFacts("2", true, "replica").since(new TableFacts("1", true, "primary")))
+                .isEqualTo(Storage.REPLACED);
     }
 
     @ParameterizedTest
@@ -135,7 +138,9 @@ class RestoreTest {
         leases.pass(TTL.multipliedBy(2));
         LeaderLease late = instance(MARIADB);
         instances.add(late);
-        assertThat(isLed()).as("while the application's tables may still be the old ones").isFalse();
+        assertThat(isLed())
+                .as("while the application's tables may still be the old ones")
+                .isFalse();
         assertThatThrownBy(late::check).hasMessageContaining("When the restore has finished");
 
         MARIADB.execute("update " + table + " set state = ''");
@@ -211,7 +216,8 @@ class RestoreTest {
     }
 
     private JdbcStores stores(TestDatabase database) {
-        return new JdbcStores(database.pool(), new JdbcStores.Options(table, states, TestDatabase.PATIENT.timeout(), false));
+        return new JdbcStores(
+                database.pool(), new JdbcStores.Options(table, states, TestDatabase.PATIENT.timeout(), false));
     }
 
     private boolean isLed() {
@@ -221,7 +227,9 @@ class RestoreTest {
     private void assertResumesWith(Map<String, String> entries) {
         leases.pass(RENEW);
         leases.passUntil(this::isLed);
-        assertThat(instances.stream().filter(LeaderLease::isHeld).map(leader -> leader.state().entries()))
+        assertThat(instances.stream()
+                        .filter(LeaderLease::isHeld)
+                        .map(leader -> leader.state().entries()))
                 .containsExactly(entries);
     }
 

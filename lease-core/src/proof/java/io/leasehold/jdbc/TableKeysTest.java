@@ -47,7 +47,8 @@ class TableKeysTest {
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8"})
     void theLeastPrivilegesAreEnough(TestDatabase database) throws Exception {
         database.execute(database.statements(table, states));
-        String grant = "grant select" + (database == TestDatabase.POSTGRESQL ? "" : " (%1$s)") + ", insert (%1$s), update (%1$s) on %2$s to " + table;
+        String grant = "grant select" + (database == TestDatabase.POSTGRESQL ? "" : " (%1$s)")
+                + ", insert (%1$s), update (%1$s) on %2$s to " + table;
         database.execute(
                 "create user " + table,
                 grant.formatted("name, " + LeaseRow.columns(), table),

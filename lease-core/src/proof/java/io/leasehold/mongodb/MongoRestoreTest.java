@@ -59,10 +59,13 @@ class MongoRestoreTest {
         Files.write(documents, saved);
         run("mongorestore", "--nsInclude", database.name + ".leasehold");
         leases.pass(SteppedLeases.TTL.multipliedBy(2));
-        assertThat(lease.isHeld()).as("before the end of the restore is confirmed").isFalse();
+        assertThat(lease.isHeld())
+                .as("before the end of the restore is confirmed")
+                .isFalse();
 
         Document id = new Document("_id", "leases/orders");
-        String value = Objects.requireNonNull(database.collection().find(id).first()).getString("value");
+        String value =
+                Objects.requireNonNull(database.collection().find(id).first()).getString("value");
         database.collection().replaceOne(id, new Document("value", value.replaceFirst("(\"state\":\")[^\"]*", "$1")));
 
         leases.passUntil(lease::isHeld);
@@ -87,7 +90,8 @@ class MongoRestoreTest {
 
     private void run(String tool, String... arguments) throws Exception {
         String program = Requirements.serverProgram("mongo-tools", tool).toString();
-        List<String> command = new ArrayList<>(List.of(program, "--uri", MongoReplicaSet.shared().uri()));
+        List<String> command = new ArrayList<>(
+                List.of(program, "--uri", MongoReplicaSet.shared().uri()));
         command.addAll(List.of(arguments));
         Programs.run(directory, command);
     }

@@ -138,7 +138,8 @@ final class PostgresDialect extends Dialect {
      */
     @Override
     public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {
-        String isMissing = "not exists (" + findEpochKey(stateTable) + ") and exists (" + NAME_KEY + "to_regclass('" + stateTable + "'))";
+        String isMissing = "not exists (" + findEpochKey(stateTable) + ") and exists (" + NAME_KEY + "to_regclass('"
+                + stateTable + "'))";
         try {
             execute(
                     connection,
