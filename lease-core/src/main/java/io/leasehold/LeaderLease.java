@@ -9,10 +9,12 @@ import io.leasehold.internal.election.LeaseMemory;
 import io.leasehold.internal.election.ListenerNotifier;
 import io.leasehold.internal.election.Scheduler;
 import io.leasehold.internal.election.StoreValidator;
+import io.leasehold.internal.state.CheckpointEdit;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.internal.telemetry.LeaseCounters;
 import io.leasehold.internal.telemetry.Observers;
 import io.leasehold.internal.telemetry.Telemetry;
+import io.leasehold.internal.term.Term;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -21,9 +23,11 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStore.CrashDetector;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
+import java.util.ConcurrentModificationException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -203,6 +207,37 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
+     * Like {@link #stepDown()}, but ends only one term, and limits the wait for its work. This also shortens a stop that has
+     * already begun. If the work outlasts the wait, the renewals end, and the lease expires after the ttl. Work that isn't
+     * fenced can then overlap with the next leader's.
+     *
+     * @param epoch the epoch of the term to end
+     * @param wait counted from the beginning of the stop; the {@linkplain LeaseSettings#stepDownTimeout() step-down timeout}
+     *     still applies
+     * @return false if this process doesn't lead with that epoch, so that nothing has changed
+     * @throws IllegalArgumentException if the wait is negative
+     */
+    public boolean stepDown(long epoch, Duration wait) {
+        if (wait.isNegative()) {
+            throw new IllegalArgumentException("Invalid wait " + wait + ". Choose 0 or more");
+        }
+        Term term = current().map(Terms::of).orElse(null);
+        if (term == null || term.epoch() != epoch) {
+            return false;
+        }
+        if (wait.compareTo(term.drainLimit()) < 0) {
+            term.limitDrain(wait);
+        }
+        log.info(
+                "Lease {}: epoch {} was told to step down, and waits up to {} for its work",
+                settings.name(),
+                epoch,
+                term.drainLimit());
+        term.drain(SurrenderReason.STEPPED_DOWN);
+        return true;
+    }
+
+    /**
      * Keeps this process from leading for some time, for example before maintenance. It steps down if it leads, and
      * stays a standby even if no other instance leads. The time keeps running if the lease is closed and started again.
      *
@@ -220,6 +255,12 @@ public final class LeaderLease implements AutoCloseable {
             log.info("Lease {}: this instance rests, and won't lead for {}", settings.name(), time);
             stepDown();
         }
+    }
+
+    /** Lets this process only watch the lease: it rests for good, whatever {@link #rest} is told later. Call it before the start. */
+    public void neverLead() {
+        memory.restForever(LONGEST_REST);
+        stepDown();
     }
 
     /**
@@ -283,7 +324,7 @@ public final class LeaderLease implements AutoCloseable {
      * listeners stop their work, the entries are written as the term's last commit, and the lease is released. The next term
      * begins with these entries, in this process or another. Blocks until they are durable or the term is over, so the leader's
      * own work must not call it. Fails like a commit of {@link LeaderState}, and joins no transaction. The records of
-     * scheduled jobs stay as they are.
+     * scheduled jobs and the pauses stay as they are. The removed keys are logged.
      *
      * <p>Not guaranteed: that a thread which no listener stops leaves the entries alone in the next term. Give such a thread
      * {@link Lease#state()}.
@@ -296,6 +337,41 @@ public final class LeaderLease implements AutoCloseable {
     public void replaceState(Map<String, String> entries) {
         Lease lease = requireCurrent();
         Terms.of(lease).runReplacement(() -> ((FencedState) lease.state()).replace(entries));
+    }
+
+    /**
+     * Sets the named checkpoints, and keeps the others. It ends the term, blocks and fails as {@link #replaceState} does.
+     *
+     * @param entries the new values
+     * @param expected the values that checkpoints must have once the work has stopped; empty for no condition
+     * @return the previous values of the named checkpoints, without those that had none
+     * @throws ConcurrentModificationException if a value isn't the expected one; nothing was written
+     * @throws IllegalArgumentException if there are no entries, or a key is reserved
+     */
+    public Map<String, String> setCheckpoints(Map<String, String> entries, Map<String, String> expected) {
+        return setCheckpoints(requireEpoch(), entries, expected);
+    }
+
+    /**
+     * Like {@link #setCheckpoints(Map, Map)}, but only in one term. The change ends that term, so a repeated call can't set
+     * back work that has moved on.
+     *
+     * @param epoch the epoch of the current term
+     * @param entries the new values
+     * @param expected the values that checkpoints must have once the work has stopped; empty for no condition
+     * @return the previous values of the named checkpoints, without those that had none
+     * @throws ConcurrentModificationException if the epoch or a value differs; nothing was written
+     */
+    public Map<String, String> setCheckpoints(long epoch, Map<String, String> entries, Map<String, String> expected) {
+        CheckpointEdit edit = new CheckpointEdit(entries, expected);
+        Lease lease = requireCurrent();
+        if (lease.epoch() != epoch) {
+            throw new ConcurrentModificationException(
+                    "Nothing was set, because the epoch is " + lease.epoch() + ", not " + epoch);
+        }
+        Map<String, String> previous = new TreeMap<>();
+        Terms.of(lease).runReplacement(() -> previous.putAll(((FencedState) lease.state()).set(edit)));
+        return previous;
     }
 
     /** {@return a snapshot of the election} Needs no I/O. */

@@ -5,6 +5,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.internal.partition.work.ForEach;
 import io.leasehold.internal.partition.work.PartitionRunner.Callbacks;
+import io.leasehold.internal.state.CheckpointEdit;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.LeaseConfigurationException;
@@ -322,6 +323,24 @@ public final class Partitions implements AutoCloseable {
      */
     public void replaceCheckpoints(int partition, Map<String, String> entries) {
         wiring.rebalancerFor(partition).replacements().replace(partition, entries);
+    }
+
+    /**
+     * Sets the named checkpoints of a partition that this instance has, and keeps the others. It restarts the partition's
+     * work, blocks and fails as {@link #replaceCheckpoints} does. It also fails if the checkpoints are lost.
+     *
+     * @param partition the partition's number
+     * @param entries the new values; at least one
+     * @param expected the values that checkpoints must have once the work has stopped; empty for no condition
+     * @return the previous values of the named checkpoints, without those that had none
+     * @throws java.util.ConcurrentModificationException if a value isn't the expected one; nothing was written
+     */
+    public Map<String, String> setCheckpoints(
+            int partition, Map<String, String> entries, Map<String, String> expected) {
+        CheckpointEdit edit = new CheckpointEdit(entries, expected);
+        // An outdated request must not stop the work.
+        edit.check(checkpoints(partition));
+        return wiring.rebalancerFor(partition).replacements().set(partition, edit);
     }
 
     /**

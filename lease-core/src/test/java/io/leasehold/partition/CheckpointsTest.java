@@ -77,6 +77,30 @@ class CheckpointsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    void oneCheckpointIsSetIfItHasTheExpectedValueAfterTheWorkHasStopped(boolean records) {
+        Partitions partitions = start(
+                new Partitions.Handler() {
+                    @Override
+                    public void end(Partition partition) {
+                        partition.state().commit(Map.of("position", "2", "other", "kept"));
+                    }
+                },
+                records);
+        awaitHeld(partitions, COUNT);
+        partitions.held().get(3).state().commit("position", "1");
+        Map<String, String> next = Map.of("position", "5");
+
+        assertThatThrownBy(() -> partitions.setCheckpoints(3, next, Map.of("position", "1")))
+                .hasMessageContaining("isn't the expected one");
+        awaitHeld(partitions, COUNT);
+        assertThat(partitions.setCheckpoints(3, next, Map.of("position", "2"))).isEqualTo(Map.of("position", "2"));
+
+        awaitHeld(partitions, COUNT);
+        assertThat(partitions.held().get(3).state().entries()).isEqualTo(Map.of("position", "5", "other", "kept"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
     void theWorkStopsBeforeAReplacementAndBeginsAgainWithIt(boolean records) {
         List<Map<String, String>> found = new CopyOnWriteArrayList<>();
         Partitions partitions = start(

@@ -27,6 +27,7 @@ public final class LeaseMemory {
     private @Nullable Long restsUntilNs;
 
     private @Nullable Long offeredAtNs;
+    private @Nullable Duration endlessRest;
     private boolean othersFirst;
     private boolean usesHeadStarts;
 
@@ -87,7 +88,15 @@ public final class LeaseMemory {
         restsUntilNs = time.isZero() ? null : clock.nanoTime() + time.toNanos();
     }
 
+    /** Begins a rest that always has this time left. */
+    public synchronized void restForever(Duration remaining) {
+        endlessRest = remaining;
+    }
+
     synchronized Duration remainingRest(LeaseClock clock) {
+        if (endlessRest != null) {
+            return endlessRest;
+        }
         return restsUntilNs == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, restsUntilNs - clock.nanoTime()));
     }
 

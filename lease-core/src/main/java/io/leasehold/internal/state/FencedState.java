@@ -10,6 +10,7 @@ import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.Transactions;
 import io.leasehold.store.StateVersion;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -18,12 +19,15 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The state of one term. The fence is in the store: the {@link StateSession} refuses every write once a higher epoch has opened
  * the state. The checks of the term here only make a commit fail sooner. Thread-safe.
  */
 public final class FencedState extends TransactionalState {
+    private static final Logger LOG = LoggerFactory.getLogger(FencedState.class);
 
     /** Limited, because the thread holds its connection while it retries, and some writes never succeed. */
     private static final long RETRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
@@ -169,7 +173,28 @@ public final class FencedState extends TransactionalState {
     public void replace(Map<String, String> entries) {
         StateChange change = new StateChange(ReservedEntries.hide(entries), Set.of(), true);
         sizeLimit.check(change);
-        replacement.run(change);
+        Set<String> removed = new HashSet<>(
+                ReservedEntries.hide(replacement.run(change, session::entries)).keySet());
+        removed.removeAll(entries.keySet());
+        LOG.info(
+                "Lease {}: the state was replaced, which removed the checkpoints {}",
+                term.settings().name(),
+                CheckpointEdit.describe(removed));
+    }
+
+    /** See {@link io.leasehold.LeaderLease#setCheckpoints}. */
+    public Map<String, String> set(CheckpointEdit edit) {
+        StateChange change = new StateChange(edit.entries(), Set.of());
+        sizeLimit.check(change);
+        // An outdated request must not stop the work.
+        edit.check(acknowledged());
+        Map<String, String> previous = replacement.run(change, () -> edit.check(acknowledged()));
+        LOG.info(
+                "Lease {}: epoch {} has set the checkpoints {}",
+                term.settings().name(),
+                term.epoch(),
+                CheckpointEdit.describe(edit.entries().keySet()));
+        return previous;
     }
 
     /** Checks in the background that the store still has the last acknowledged write. */

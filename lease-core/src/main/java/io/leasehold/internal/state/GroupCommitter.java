@@ -60,11 +60,16 @@ final class GroupCommitter {
 
     /** Queues the change, and blocks until it is durable. */
     void commit(StateChange change) {
+        commit(change, false);
+    }
+
+    /** @param last whether to refuse all later commits of the term */
+    void commit(StateChange change, boolean last) {
         Commit commit = new Commit(change, new CompletableFuture<>());
         requireHeld("commit");
         synchronized (queue) {
             requireNotReplaced();
-            replaced = change.replacesAll();
+            replaced = last;
             queue.add(commit);
         }
         await(commit);

@@ -7,10 +7,11 @@ import io.leasehold.state.StateStoreException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the whole state as the last write of a term, after the work has stopped and before the lease is released. An
+ * Replaces all or some entries as the last write of a term, after the work has stopped and before the lease is released. An
  * earlier write could be overwritten by work that has read the old state. Thread-safe.
  */
 final class StateReplacement {
@@ -24,8 +25,12 @@ final class StateReplacement {
         this.committer = committer;
     }
 
-    /** Ends the term, and returns when the change is durable. */
-    void run(StateChange change) {
+    /**
+     * Ends the term, and returns when the change is durable.
+     *
+     * @param beforeWrite supplies the result once the work has stopped; if it throws, nothing is written
+     */
+    <T> T run(StateChange change, Supplier<T> beforeWrite) {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
         try {
             if (!pending.compareAndSet(null, stopped) || !term.drain(SurrenderReason.STATE_CHANGED)) {
@@ -35,7 +40,9 @@ final class StateReplacement {
             if (!stopped.isDone()) {
                 throw refused("the term ended before the leader's work had stopped");
             }
-            committer.commit(change);
+            T result = beforeWrite.get();
+            committer.commit(change, true);
+            return result;
         } catch (ExecutionException e) {
             throw new StateStoreException(term + ": the state was not replaced", e);
         } catch (InterruptedException e) {

@@ -14,6 +14,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.telemetry.LeaseCounters;
 import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateSession;
@@ -28,6 +29,8 @@ import java.util.concurrent.FutureTask;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StateReplacementTest {
     private static final Duration TTL = Duration.ofHours(1);
@@ -82,7 +85,47 @@ class StateReplacementTest {
     }
 
     @Test
-    void noCommitFollowsAReplacementInTheSameTerm() throws Exception {
+    void settingACheckpointKeepsWhatTheStoppingWorkCommitsToOthers() throws Exception {
+        Future<?> set = whileWorking(
+                () -> assertThat(lease.setCheckpoints(1, IMPORTED, Map.of())).isEqualTo(Map.of("last", "101")));
+        lease.state().commit(Map.of("last", "101", "more", "x"));
+        workStopped.complete(null);
+        set.get();
+        await().until(this::leadsAgain);
+
+        assertThat(lease.state().entries()).isEqualTo(Map.of("last", "7", "more", "x"));
+        assertThatThrownBy(() -> lease.setCheckpoints(1, IMPORTED, Map.of())).hasMessageContaining("epoch is 2");
+    }
+
+    @Test
+    void theExpectedValueIsComparedAfterTheWorkHasStopped() {
+        Future<?> set = whileWorking(() -> {
+            lease.state().commit("last", "6");
+            lease.setCheckpoints(IMPORTED, Map.of("last", "6"));
+        });
+        lease.state().commit("last", "101");
+        workStopped.complete(null);
+
+        assertThatThrownBy(set::get).hasMessageContaining("isn't the expected one");
+        await().until(this::leadsAgain);
+        assertThat(lease.state().entries()).isEqualTo(Map.of("last", "101"));
+    }
+
+    @Test
+    void aStepDownOfTheSameEpochShortensTheWaitAndNeverLengthensIt() {
+        Future<?> unused = replaceWhileWorking();
+        Term term = Terms.of(lease.current().orElseThrow());
+
+        assertThat(lease.stepDown(2, Duration.ZERO)).isFalse();
+        assertThat(term.drainLimitPassed()).isFalse();
+        assertThat(lease.stepDown(1, Duration.ZERO)).isTrue();
+        assertThat(lease.stepDown(1, TTL)).isTrue();
+        assertThat(term.drainLimitPassed()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void noCommitFollowsAReplacementInTheSameTerm(boolean whole) throws Exception {
         JdbcDataSource database = new JdbcDataSource();
         database.setURL("jdbc:h2:mem:" + UUID.randomUUID()
                 + ";INIT=RUNSCRIPT FROM 'classpath:io/leasehold/jdbc/schema-h2.sql'");
@@ -94,7 +137,8 @@ class StateReplacementTest {
             ManualClock clock = new ManualClock();
             Term term = new Term(SETTINGS, "a", 1, clock.now(), clock, () -> {});
             FencedState state = FencedStates.of(term, session, new LeaseCounters(), Runnable::run, epoch -> {});
-            Future<?> replacement = begin(() -> state.replace(IMPORTED));
+            Future<?> replacement = begin(
+                    whole ? () -> state.replace(IMPORTED) : () -> state.set(new CheckpointEdit(IMPORTED, Map.of())));
             await().until(() -> term.isDraining() && !state.prepareRelease());
             replacement.get();
 
@@ -106,6 +150,10 @@ class StateReplacementTest {
     }
 
     private Future<?> replaceWhileWorking() {
+        return whileWorking(() -> lease.replaceState(IMPORTED));
+    }
+
+    private Future<?> whileWorking(Runnable change) {
         CompletableFuture<Lease> working = new CompletableFuture<>();
         lease.addListener(new LeaseListener() {
             @Override
@@ -120,7 +168,7 @@ class StateReplacementTest {
         });
         lease.start();
         await().until(working::isDone);
-        Future<?> replacement = begin(() -> lease.replaceState(IMPORTED));
+        Future<?> replacement = begin(change);
         await().until(working.join()::isSurrendering);
         return replacement;
     }

@@ -8,10 +8,12 @@ import io.leasehold.internal.partition.member.MemberStore;
 import io.leasehold.internal.partition.member.MemberTerm;
 import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.internal.partition.work.OwnedPartition.Stage;
+import io.leasehold.internal.state.CheckpointEdit;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem.Kind;
 import java.util.Collection;
+import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -122,7 +124,7 @@ public final class PartitionRunner {
         try {
             openState(partition, replacement == null ? null : replacement.entries());
             if (replacement != null) {
-                replacement.done().complete(null);
+                complete(replacement, partition.state());
             }
             context.workers().execute(() -> partition.runAsCall(() -> begin(partition)));
         } catch (Throwable e) {
@@ -130,6 +132,16 @@ public final class PartitionRunner {
                 replacement.done().completeExceptionally(e);
             }
             startFailed(partition, e);
+        }
+    }
+
+    private static void complete(Replacements.Request request, PartitionState state) {
+        CheckpointEdit edit = request.edit();
+        try {
+            request.done().complete(edit == null ? Map.of() : state.set(edit));
+        } catch (ConcurrentModificationException e) {
+            // Nothing was written, so the work can begin.
+            request.done().completeExceptionally(e);
         }
     }
 

@@ -1,9 +1,12 @@
 package io.leasehold.internal.partition.work;
 
+import static io.leasehold.internal.partition.member.PartitionContext.LOG;
+
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.InFlight;
 import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.internal.partition.member.PendingAssignments;
+import io.leasehold.internal.state.CheckpointEdit;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.state.Transactions;
 import java.util.HashMap;
@@ -61,6 +64,20 @@ public final class PartitionState extends TransactionalState {
         Set<String> removals = new HashSet<>(state.acknowledged().keySet());
         removals.removeAll(entries.keySet());
         state.commitAlone(entries, removals);
+        if (!removals.isEmpty()) {
+            LOG.info("{}: a replacement has removed the checkpoints {}", state, CheckpointEdit.describe(removals));
+        }
+    }
+
+    /** Applies an edit before the work begins, and returns the previous values. */
+    Map<String, String> set(CheckpointEdit edit) {
+        Map<String, String> previous = edit.check(acknowledged());
+        commitAlone(edit.entries(), Set.of());
+        LOG.info(
+                "{} has set the checkpoints {}",
+                this,
+                CheckpointEdit.describe(edit.entries().keySet()));
+        return previous;
     }
 
     @Override

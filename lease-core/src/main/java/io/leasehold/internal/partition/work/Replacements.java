@@ -2,6 +2,7 @@ package io.leasehold.internal.partition.work;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.partition.member.PartitionContext;
+import io.leasehold.internal.state.CheckpointEdit;
 import io.leasehold.state.StateStoreException;
 import java.nio.charset.CharsetEncoder;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Requests to replace a partition's checkpoints. Each is written between the end of the work and its next start. Thread-safe. */
 public final class Replacements {
-    public record Request(Map<String, String> entries, CompletableFuture<Void> done) {}
+    /**
+     * Has either all new checkpoints, or an edit of some.
+     *
+     * @param done completes with the values that an edit has overwritten
+     */
+    public record Request(
+            @Nullable Map<String, String> entries,
+            @Nullable CheckpointEdit edit,
+            CompletableFuture<Map<String, String>> done) {}
 
     private final PartitionContext context;
     private final Map<Integer, Request> waiting = new ConcurrentHashMap<>();
@@ -32,7 +41,10 @@ public final class Replacements {
                 .allMatch(entry -> utf8.canEncode(entry.getKey()) && utf8.canEncode(entry.getValue()))) {
             throw new IllegalArgumentException("A key or value holds an unpaired surrogate and has no UTF-8 form");
         }
-        Request request = new Request(Map.copyOf(entries), new CompletableFuture<>());
+        return enqueue(partition, new Request(Map.copyOf(entries), null, new CompletableFuture<>()));
+    }
+
+    private Request enqueue(int partition, Request request) {
         if (waiting.putIfAbsent(partition, request) != null) {
             throw refused(partition, "another replacement is waiting. Try again when it has finished");
         }
@@ -42,9 +54,17 @@ public final class Replacements {
 
     /** Blocks until the entries are durable, at most for a ttl. */
     public void replace(int partition, Map<String, String> entries) {
-        Request request = submit(partition, entries);
+        await(partition, submit(partition, entries));
+    }
+
+    /** Like {@link #replace}, and returns the previous values. */
+    public Map<String, String> set(int partition, CheckpointEdit edit) {
+        return await(partition, enqueue(partition, new Request(null, edit, new CompletableFuture<>())));
+    }
+
+    private Map<String, String> await(int partition, Request request) {
         try {
-            request.done.get(context.ttlNs(), TimeUnit.NANOSECONDS);
+            return request.done.get(context.ttlNs(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
         } catch (InterruptedException e) {
