@@ -1,6 +1,7 @@
 package io.leasehold.spring.endpoint;
 
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -20,8 +21,21 @@ final class EndpointRoutes {
     private static final EndpointId LEASE = EndpointId.of(LeaseEndpoint.ID);
     private static final EndpointId STATE = EndpointId.of(LeaseStateEndpoint.ID);
 
-    /** @param hasBody whether the operation uses the body; otherwise it isn't read */
-    record Route(RequestRules rules, boolean hasBody) {}
+    /**
+     * @param hasBody whether the operation uses the body; otherwise it isn't read
+     * @param hasConditions whether the query has conditions, so that a misspelled one must not be ignored
+     */
+    record Route(RequestRules rules, boolean hasBody, boolean hasConditions) {
+        private static final Set<String> OF_SPRING_SECURITY = Set.of("_csrf", "access_token");
+
+        void checkQuery(Set<String> names) throws RefusedRequestException {
+            for (String name : names) {
+                if (hasConditions && !rules.parameters().contains(name) && !OF_SPRING_SECURITY.contains(name)) {
+                    throw RefusedRequestException.invalid("Unknown condition '" + name + "'. Use epoch or expected");
+                }
+            }
+        }
+    }
 
     private final SingletonSupplier<PathMappedEndpoints> mapped;
     private final ObjectProvider<LeaseStateEndpoint> state;
@@ -47,11 +61,15 @@ final class EndpointRoutes {
     @Nullable
     Route find(String method, String path) {
         if (leaseIn(path, LEASE) != null) {
-            return new Route(LeaseEndpoint.RULES, isWrite(method, LEASE));
+            return new Route(LeaseEndpoint.RULES, isWrite(method, LEASE), false);
         }
         String lease = leaseIn(path, STATE);
         LeaseStateEndpoint endpoint = lease == null ? null : state.getIfAvailable();
-        return lease == null || endpoint == null ? null : new Route(endpoint.rulesFor(lease), isWrite(method, STATE));
+        if (lease == null || endpoint == null) {
+            return null;
+        }
+        boolean write = isWrite(method, STATE);
+        return new Route(endpoint.rulesFor(lease), write, write && path.endsWith("/" + LeaseStateEndpoint.ENTRIES));
     }
 
     /**

@@ -6,6 +6,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.endpoint.LeaseView.Leader;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.stream.StreamStatus;
@@ -30,16 +31,21 @@ import org.springframework.util.MimeType;
 
 /**
  * Shows the leases of the application as JSON, and live on a page. With
- * {@code management.endpoint.lease.access=unrestricted} it also lets an operator make this instance step down. Reading
- * costs no I/O.
+ * {@code management.endpoint.lease.access=unrestricted} it also lets an operator make this instance step down, and
+ * run or pause work. Reading costs no I/O.
  */
 @WebEndpoint(id = LeaseEndpoint.ID, defaultAccess = Access.READ_ONLY)
 final class LeaseEndpoint {
     static final String ID = "lease";
 
-    /** The body is small, because it has only the field {@code rest}, which may be null. */
+    /** The body is small, because it has only a few short fields. {@code rest} may be null. */
     static final RequestRules RULES = new RequestRules(
-            Set.of("rest", "file"), new Selectors("name"), true, Long.MAX_VALUE, 16 * 1024, "Post only the field rest");
+            Set.of("rest", "file"),
+            new Selectors("name", "target"),
+            true,
+            Long.MAX_VALUE,
+            16 * 1024,
+            "Post only the fields of the operation");
 
     /** How long a request waits for the next leader. */
     private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(30);
@@ -110,25 +116,31 @@ final class LeaseEndpoint {
     /**
      * Makes this instance step down, and waits for the next leader.
      *
-     * @param rest how long this instance stays out of the election, such as {@code 2h}. It also applies to a standby.
-     *     {@code 0s} ends the rest.
+     * @param posted may have {@code rest}: how long this instance stays out of the election, such as {@code 2h}. It also
+     *     applies to a standby. {@code 0s} ends the rest.
      */
     @WriteOperation
-    // Spring Boot 3 recognizes an optional parameter only by Spring's deprecated @Nullable.
-    @SuppressWarnings({"deprecation", "MultipleNullnessAnnotations"})
-    WebEndpointResponse<Answer> stepDown(
-            @Selector String name, @org.springframework.lang.Nullable @Nullable String rest) {
-        LeaderLease lease = find(lifecycles, name);
-        if (lease == null) {
-            return Answer.unknown(name);
+    WebEndpointResponse<Answer> stepDown(@Selector String name, Posted posted) {
+        LeaderLifecycle lifecycle = lifecycleOf(lifecycles, name);
+        if (lifecycle == null) {
+            return Answer.unknown(name, lifecycles, partitioned);
         }
+        LeaderLease lease = lifecycle.lease();
+        String rest = posted.entries().getOrDefault("rest", "");
         long epoch = lease.current().map(Lease::epoch).orElse(0L);
         String rests = "";
         try {
-            if (rest == null || rest.isEmpty()) {
+            posted.allowOnly("rest");
+            if (rest.isEmpty()) {
                 lease.stepDown();
             } else {
                 Duration time = DurationStyle.detectAndParse(rest);
+                if (!ManagedLease.ACCESSOR.get(lifecycle).isCandidate()) {
+                    String reason = "This instance never leads, because lease.candidate is false";
+                    return time.isZero() || time.isNegative()
+                            ? Answer.refused(WebEndpointResponse.STATUS_BAD_REQUEST, reason)
+                            : Answer.of(reason, lease);
+                }
                 lease.rest(time);
                 if (time.isZero()) {
                     return Answer.of("This instance takes part again", lease);
@@ -141,6 +153,20 @@ final class LeaseEndpoint {
         return Answer.of((epoch == 0 ? "This instance didn't lead" : awaitSuccessor(lease, epoch)) + rests, lease);
     }
 
+    /** Runs, pauses or resumes work, or ends one term. Older releases lack this path, so they can't mistake the request. */
+    @WriteOperation
+    WebEndpointResponse<?> act(@Selector String name, @Selector String target, Posted posted) {
+        LeaderLifecycle lifecycle = lifecycleOf(lifecycles, name);
+        if (lifecycle != null) {
+            return Answer.onLeader(lifecycle.lease(), term -> new LeaderAction(lifecycle, target, posted).perform());
+        }
+        return partitioned.stream().anyMatch(each -> each.name().equals(name))
+                ? Answer.refused(
+                        WebEndpointResponse.STATUS_BAD_REQUEST,
+                        "The lease " + name + " has partitions, so it has no leader that could run or pause its work")
+                : Answer.unknown(name, lifecycles, partitioned);
+    }
+
     static String awaitSuccessor(LeaderLease lease, long epoch) {
         Waits.pollWhile(() -> successor(lease, epoch) == null, SUCCESSOR_TIMEOUT);
         Leader next = successor(lease, epoch);
@@ -150,16 +176,20 @@ final class LeaseEndpoint {
                 : "Epoch " + epoch + " has ended, and " + next.holder() + " leads with epoch " + next.epoch();
     }
 
-    private static @Nullable Leader successor(LeaderLease lease, long epoch) {
+    static @Nullable Leader successor(LeaderLease lease, long epoch) {
         Leader current = LeaseView.leader(lease.status());
         return current != null && current.epoch() > epoch ? current : null;
     }
 
     /** The lease of that name; null if there is none. */
     static @Nullable LeaderLease find(List<LeaderLifecycle> lifecycles, String name) {
+        LeaderLifecycle lifecycle = lifecycleOf(lifecycles, name);
+        return lifecycle == null ? null : lifecycle.lease();
+    }
+
+    private static @Nullable LeaderLifecycle lifecycleOf(List<LeaderLifecycle> lifecycles, String name) {
         return lifecycles.stream()
-                .map(LeaderLifecycle::lease)
-                .filter(lease -> lease.settings().name().equals(name))
+                .filter(each -> each.lease().settings().name().equals(name))
                 .findFirst()
                 .orElse(null);
     }

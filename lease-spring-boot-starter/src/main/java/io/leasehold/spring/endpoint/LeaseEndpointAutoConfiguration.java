@@ -9,6 +9,7 @@ import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.stream.Streams;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.endpoint.OperationType;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -55,7 +56,17 @@ final class LeaseEndpointAutoConfiguration {
     @ConditionalOnMissingBean(name = "leaseStateAdvisor")
     @ConditionalOnAvailableEndpoint(LeaseStateEndpoint.class)
     OperationInvokerAdvisor leaseStateAdvisor() {
-        return (id, type, parameters, invoker) ->
-                id.toString().equals(LeaseStateEndpoint.ID) ? LeaseStateEndpoint.withAllPosted(invoker) : invoker;
+        return (id, type, parameters, invoker) -> id.toString().equals(LeaseStateEndpoint.ID)
+                ? Posted.passTo(invoker, LeaseStateEndpoint.SELECTORS)
+                : invoker;
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseOperationAdvisor")
+    @ConditionalOnAvailableEndpoint(LeaseEndpoint.class)
+    OperationInvokerAdvisor leaseOperationAdvisor() {
+        return (id, type, parameters, invoker) -> id.toString().equals(LeaseEndpoint.ID) && type == OperationType.WRITE
+                ? Posted.passTo(invoker, LeaseEndpoint.RULES.selectors())
+                : invoker;
     }
 }

@@ -10,10 +10,9 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.state.StateStoreException;
-import java.util.HashMap;
+import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -22,15 +21,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
-import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
-import org.springframework.boot.actuate.endpoint.InvocationContext;
-import org.springframework.boot.actuate.endpoint.OperationArgumentResolver;
-import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
-import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 
@@ -44,7 +38,14 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 final class LeaseStateEndpoint {
     static final String ID = "leasestate";
 
-    private static final Selectors SELECTORS = new Selectors("nameOfTheLease", "numberOfThePartition");
+    /** The last segment of a path that sets only the posted entries. */
+    static final String ENTRIES = "entries";
+
+    /** The query parameters of that path. */
+    static final Set<String> CONDITIONS = Set.of("epoch", "expected");
+
+    static final Selectors SELECTORS =
+            new Selectors("nameOfTheLease", "numberOfThePartition", "partOfTheState", "epoch", "expected");
 
     /** A body may take 1/16 of the heap, because it is copied several times before it is written. */
     private static final int HEAP_SHARE = 16;
@@ -63,9 +64,6 @@ final class LeaseStateEndpoint {
     /** The state as it is in one term. */
     record State(long epoch, Map<String, String> entries) {}
 
-    /** The JSON that was posted. */
-    record Posted(Map<String, String> entries) {}
-
     /** The rules for a request whose path names this lease. Needs no I/O. */
     RequestRules rulesFor(String name) {
         long heap = Runtime.getRuntime().maxMemory();
@@ -78,7 +76,7 @@ final class LeaseStateEndpoint {
                 ? "That is the limit of the store. Post fewer entries, and leave out whitespace"
                 : "That is 1/" + HEAP_SHARE + " of the heap. Post fewer entries, or enlarge the heap";
         return new RequestRules(
-                Set.of(), SELECTORS, false, heap / HEAP_PER_ENTRY, (int) Math.min(ofStore, ofHeap), remedy);
+                CONDITIONS, SELECTORS, false, heap / HEAP_PER_ENTRY, (int) Math.min(ofStore, ofHeap), remedy);
     }
 
     /** Returns the lease's open states, because only an open state knows its store's size limit. */
@@ -119,24 +117,67 @@ final class LeaseStateEndpoint {
         if (lease == null) {
             return withoutLeader(nameOfTheLease);
         }
-        Lease term = lease.current().orElse(null);
-        if (term == null) {
-            return Answer.notLeading(lease);
+        return Answer.onLeader(lease, term -> {
+            if (posted.entries().isEmpty()) {
+                // curl posts an empty body if it can't find its input file.
+                throw new IllegalArgumentException("Nothing was posted, so the state is left as it is");
+            }
+            lease.replaceState(wholeState(posted));
+            String unused = LeaseEndpoint.awaitSuccessor(lease, term.epoch());
+            return new WebEndpointResponse<>(new TreeMap<>(posted.entries()));
+        });
+    }
+
+    /** A condition shows that the operator means to keep the other entries. */
+    private static Map<String, String> wholeState(Posted posted) {
+        if (CONDITIONS.stream().anyMatch(posted.selected()::containsKey)) {
+            throw new IllegalArgumentException(
+                    "This path replaces all checkpoints, and takes no condition. To set some, add /entries to it");
         }
-        if (posted.entries().isEmpty()) {
-            // curl posts an empty body if it can't find its input file.
+        return posted.entries();
+    }
+
+    /** Sets the posted entries, which ends the term. Returns their previous values. */
+    private WebEndpointResponse<?> set(String name, Posted posted) {
+        LeaderLease lease = LeaseEndpoint.find(lifecycles, name);
+        if (lease == null) {
+            return withoutLeader(name);
+        }
+        String epoch = posted.selected().get("epoch");
+        return Answer.onLeader(
+                lease,
+                term -> new WebEndpointResponse<>(lease.setCheckpoints(
+                        epoch == null ? term.epoch() : Posted.epoch(epoch), posted.entries(), expected(posted))));
+    }
+
+    /** Sets the posted checkpoints of a partition that this instance owns. Returns their previous values. */
+    @WriteOperation
+    WebEndpointResponse<?> setInPartition(
+            @Selector String nameOfTheLease,
+            @Selector String numberOfThePartition,
+            @Selector String partOfTheState,
+            Posted posted) {
+        if (!partOfTheState.equals(ENTRIES)) {
             return Answer.refused(
-                    WebEndpointResponse.STATUS_BAD_REQUEST, "Nothing was posted, so the state is left as it is");
+                    WebEndpointResponse.STATUS_NOT_FOUND, "Only /entries can follow a partition's number");
         }
-        try {
-            lease.replaceState(posted.entries());
-        } catch (NotHolderException | StateFenceException e) {
-            return Answer.conflict(String.valueOf(e.getMessage()), lease);
-        } catch (StateStoreException | IllegalStateException | IllegalArgumentException e) {
-            return failed(e);
+        return onPartition(nameOfTheLease, numberOfThePartition, (partitions, number) -> {
+            if (posted.selected().containsKey("epoch")) {
+                throw new IllegalArgumentException("A partition takes only the condition 'expected'");
+            }
+            return new WebEndpointResponse<>(
+                    new TreeMap<>(partitions.setCheckpoints(number, posted.entries(), expected(posted))));
+        });
+    }
+
+    private static Map<String, String> expected(Posted posted) {
+        String value = posted.selected().get("expected");
+        if (value != null && posted.entries().size() != 1) {
+            throw new IllegalArgumentException("With the condition 'expected', post exactly one entry");
         }
-        String unused = LeaseEndpoint.awaitSuccessor(lease, term.epoch());
-        return new WebEndpointResponse<>(new TreeMap<>(posted.entries()));
+        return value == null
+                ? Map.of()
+                : Map.of(posted.entries().keySet().iterator().next(), value);
     }
 
     /** Reads a partition's checkpoints from the store. This instance needn't own the partition. */
@@ -152,6 +193,10 @@ final class LeaseStateEndpoint {
     @WriteOperation
     WebEndpointResponse<?> writePartition(
             @Selector String nameOfTheLease, @Selector String numberOfThePartition, Posted posted) {
+        // The actuator has no literal path segments.
+        if (numberOfThePartition.equals(ENTRIES)) {
+            return set(nameOfTheLease, posted);
+        }
         return onPartition(
                 nameOfTheLease,
                 numberOfThePartition,
@@ -159,7 +204,7 @@ final class LeaseStateEndpoint {
                         ? Answer.refused(
                                 WebEndpointResponse.STATUS_BAD_REQUEST,
                                 "Nothing was posted, so the checkpoints are left as they are. To remove all, send DELETE")
-                        : replace(partitions, number, posted.entries()));
+                        : replace(partitions, number, wholeState(posted)));
     }
 
     /** Removes all checkpoints of a partition that this instance owns, and restarts its work. */
@@ -178,8 +223,7 @@ final class LeaseStateEndpoint {
             String name, String number, BiFunction<Partitions, Integer, WebEndpointResponse<?>> operation) {
         Partitions partitions = partitionsOf(name);
         if (partitions == null) {
-            return Answer.refused(
-                    WebEndpointResponse.STATUS_NOT_FOUND, "There is no lease " + name + " with partitions");
+            return Answer.unknown(name + " with partitions", lifecycles, partitioned);
         }
         int total = partitions.status().total();
         if (!number.matches("[0-9]{1,9}") || Integer.parseInt(number) >= total) {
@@ -191,6 +235,8 @@ final class LeaseStateEndpoint {
             return operation.apply(partitions, Integer.parseInt(number));
         } catch (NotHolderException | StateFenceException e) {
             return Answer.conflict(String.valueOf(e.getMessage()));
+        } catch (ConcurrentModificationException e) {
+            return Answer.outdated(e);
         } catch (StateStoreException | IllegalArgumentException e) {
             return failed(e);
         } catch (IllegalStateException e) {
@@ -208,7 +254,7 @@ final class LeaseStateEndpoint {
 
     private WebEndpointResponse<Answer> withoutLeader(String name) {
         return partitionsOf(name) == null
-                ? Answer.unknown(name)
+                ? Answer.unknown(name, lifecycles, partitioned)
                 : Answer.refused(
                         WebEndpointResponse.STATUS_NOT_FOUND,
                         "The lease " + name + " has partitions. Add the number of one to the path");
@@ -229,26 +275,5 @@ final class LeaseStateEndpoint {
                 ? WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE
                 : WebEndpointResponse.STATUS_BAD_REQUEST;
         return Answer.refused(status, String.valueOf(e.getMessage()));
-    }
-
-    /** Passes all posted fields as a {@link Posted}. The actuator alone binds only fields that match a parameter. */
-    static OperationInvoker withAllPosted(OperationInvoker invoker) {
-        return context -> {
-            Map<String, String> posted = new HashMap<>();
-            context.getArguments().forEach((key, value) -> {
-                if (!(value instanceof String text)) {
-                    throw new InvalidEndpointRequestException(
-                            "The entry " + key + " isn't a string", "Post only strings");
-                }
-                if (!SELECTORS.contains(key)) {
-                    posted.put(SELECTORS.unescape(key), text);
-                }
-            });
-            SecurityContext security = Objects.requireNonNull(context.resolveArgument(SecurityContext.class));
-            return invoker.invoke(new InvocationContext(
-                    security,
-                    context.getArguments(),
-                    OperationArgumentResolver.of(Posted.class, () -> new Posted(posted))));
-        };
     }
 }

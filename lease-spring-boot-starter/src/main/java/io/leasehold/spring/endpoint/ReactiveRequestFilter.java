@@ -7,6 +7,7 @@ import org.springframework.core.io.buffer.DataBufferLimitException;
 import org.springframework.core.io.buffer.DataBufferUtils;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpRequestDecorator;
@@ -37,13 +38,29 @@ final class ReactiveRequestFilter implements WebFilter {
         if (route == null) {
             return chain.filter(exchange);
         }
+        // HTTP/2 forbids the header Connection. WebFlux hides the protocol, but only HTTP/1 requires a Host.
+        if (request.getHeaders().getFirst(HttpHeaders.HOST) != null) {
+            closeOnConflict(exchange.getResponse());
+        }
         Mono<byte[]> body = route.hasBody() ? read(request, route.rules()) : Mono.empty();
         return body.defaultIfEmpty(new byte[0])
-                .map(bytes -> checked(request, route.rules(), bytes))
+                .flatMap(bytes -> Mono.fromCallable(() -> {
+                    route.checkQuery(request.getQueryParams().keySet());
+                    return checked(request, route.rules(), bytes);
+                }))
                 .flatMap(checked ->
                         chain.filter(exchange.mutate().request(checked).build()))
                 .onErrorMap(ReactiveRequestFilter::exceedsCodecs, ReactiveRequestFilter::tooLargeForCodecs)
                 .onErrorResume(RefusedRequestException.class, e -> refuse(exchange.getResponse(), e));
+    }
+
+    /** A load balancer then sends the next attempt to another instance. */
+    private static void closeOnConflict(ServerHttpResponse response) {
+        response.beforeCommit(() -> Mono.fromRunnable(() -> {
+            if (HttpStatus.CONFLICT.equals(response.getStatusCode())) {
+                response.getHeaders().set(HttpHeaders.CONNECTION, "close");
+            }
+        }));
     }
 
     private static Mono<byte[]> read(ServerHttpRequest request, RequestRules rules) {

@@ -3,9 +3,9 @@ package io.leasehold.spring.endpoint;
 import java.util.Set;
 
 /**
- * The names of an operation's path variables. The actuator merges them with the posted fields, and a field of the same
- * name wins. To prevent that, the filter escapes such a field with a leading underscore, and the endpoint removes it
- * again.
+ * The names of an operation's path variables and conditions. The actuator merges them with the posted fields, so equal
+ * names would collide. To prevent that, the filter escapes such a field with a leading underscore, and {@link Posted}
+ * removes it again.
  */
 record Selectors(Set<String> names) {
     private static final String ESCAPE = "_";

@@ -11,6 +11,7 @@ import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpServletResponseWrapper;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.http.server.RequestPath;
 import org.springframework.web.util.ServletRequestPathUtils;
@@ -45,8 +47,12 @@ final class ServletRequestFilter implements Filter {
         }
         try {
             byte[] body = route.hasBody() ? read(request, route.rules()) : new byte[0];
+            route.checkQuery(request.getParameterMap().keySet());
             chain.doFilter(
-                    new Checked((HttpServletRequest) request, route.rules().parameters(), body), response);
+                    new Checked((HttpServletRequest) request, route.rules().parameters(), body),
+                    request.getProtocol().startsWith("HTTP/1")
+                            ? new Closing((HttpServletResponse) response)
+                            : response);
         } catch (RefusedRequestException e) {
             ((HttpServletResponse) response).setStatus(e.status().value());
             response.setContentType(MediaType.APPLICATION_JSON_VALUE);
@@ -81,6 +87,21 @@ final class ServletRequestFilter implements Filter {
     private static byte[] read(ServletRequest request, RequestRules rules) throws IOException, RefusedRequestException {
         rules.checkLength(request.getContentLengthLong());
         return rules.check(request.getInputStream().readNBytes(rules.limit() + 1), request.getContentType());
+    }
+
+    /** Closes the connection after a conflict, so that a load balancer sends the next attempt to another instance. */
+    private static final class Closing extends HttpServletResponseWrapper {
+        Closing(HttpServletResponse response) {
+            super(response);
+        }
+
+        @Override
+        public void setStatus(int status) {
+            super.setStatus(status);
+            if (status == Answer.CONFLICT) {
+                setHeader(HttpHeaders.CONNECTION, "close");
+            }
+        }
     }
 
     private static final class Checked extends HttpServletRequestWrapper {

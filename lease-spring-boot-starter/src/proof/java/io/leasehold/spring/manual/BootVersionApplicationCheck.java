@@ -74,6 +74,12 @@ class BootVersionApplicationCheck {
                     .isEqualTo(413);
 
             assertThat(second.post("lease/orders", "{}").body()).contains("This instance didn't lead");
+            assertThat(first.post("lease/orders/*", "{\"action\":\"resume\"}").body())
+                    .contains("is resumed");
+            assertThat(second.post("lease/orders/*", "{\"action\":\"resume\"}")
+                            .headers()
+                            .firstValue("Connection"))
+                    .hasValue("close");
             jdbc.sql("delete from handled").update();
             assertThat(first.post("lease/orders", "{\"rest\":\"1h\"}").body()).contains("rests for 1h");
 

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.Lease;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.FakeStream;
+import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.spring.support.PartitionedApplication;
 import io.leasehold.spring.support.PartitionedApplication.Work;
 import java.io.IOException;
@@ -16,6 +20,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,6 +34,10 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 
 /** Only the path selects a lease and a partition, and a body is checked before the actuator reads it. */
 @ParameterizedClass
@@ -64,8 +74,37 @@ class EndpointRequestsTest {
                 port,
                 "lease.leases.orders.ttl=1h",
                 "lease.leases.invoices.ttl=1h",
+                "lease.leases.resting.ttl=1h",
+                "spring.main.sources=" + Working.class.getName(),
                 "management.endpoint.lease.access=unrestricted",
                 "management.endpoint.leasestate.access=unrestricted");
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableScheduling
+    static class Working {
+        @Bean
+        ManualScheduler taskScheduler() {
+            return new ManualScheduler(Instant.parse("2020-06-01T01:00:00Z"));
+        }
+
+        @Bean("shop/changes;eu")
+        @LeaderOnly("invoices")
+        FakeStream changes() {
+            return new FakeStream();
+        }
+
+        @Bean
+        Reports reports() {
+            return new Reports();
+        }
+    }
+
+    static class Reports {
+        @LeaderOnly("invoices")
+        @Scheduled(cron = "0 0 2 * * *")
+        @Scheduled(cron = "0 0 3 * * *")
+        public void send() {}
     }
 
     @AfterParameterizedClassInvocation
@@ -109,7 +148,97 @@ class EndpointRequestsTest {
         assertAnswer(send("POST", "/lease/other?name=invoices&rest=0s", "{}"), 404, "no lease other");
         assertAnswer(send("POST", "/lease/..", "{\"name\":\"invoices\",\"rest\":\"0s\"}"), 404, "");
 
-        assertAnswer(send("POST", "/lease/orders?rest=0s", "{\"name\":\"other\"}"), 200, "takes part again");
+        assertAnswer(send("POST", "/lease/orders?rest=0s", "{\"name\":\"other\"}"), 400, "Unknown field 'name'");
+        assertAnswer(send("POST", "/lease/orders?rest=0s&name=other", "{}"), 200, "takes part again");
+    }
+
+    @Test
+    void aMistakenRequestChangesNothing() throws Exception {
+        Lease term = lease("orders").current().orElseThrow();
+        for (String row : """
+        lease/orders | {"Rest":"2h"} | 400 | Unknown field 'Rest'
+        lease/orders | {"pause":null} | 400 | Unknown field 'pause'
+        lease/orders | {"epoch":1} | 400 | Unknown field 'epoch'
+        lease/orders/* | {} | 400 | run, pause, resume
+        lease/orders/* | {"action":"pause","time":"2h"} | 400 | Unknown field 'time'
+        lease/orders/* | {"action":"pause","name":"x"} | 400 | with /-
+        lease/orders/x | {"action":"pause","target":"*"} | 400 | Unknown field 'target'
+        lease/orders/x | {"action":"run","time":"now"} | 400 | isn't a time
+        lease/orders/x | {"action":"step-down","epoch":1} | 400 | /leader
+        lease/orders/leader | {"action":"step-down","epoch":""} | 400 | as a number
+        lease/orders/leader | {"action":"step-down","epoch":999} | 400 | hasn't begun
+        lease/orders/leader | {"action":"step-down","epoch":1,"wait":"-1s"} | 400 | Invalid wait
+        lease/orders/leader | {"action":"step-down","epoch":1,"wait":"soon"} | 400 | valid duration
+        lease/feeds/* | {"action":"pause"} | 400 | has partitions
+        lease/other/* | {"action":"pause"} | 404 | invoices, orders
+        leasestate/other/entries | {"last":"1"} | 404 | invoices, orders
+        leasestate/orders/entries | {} | 400 | No checkpoint
+        leasestate/orders/entries | {"@leasehold/pause/*":""} | 400 | reserved
+        leasestate/orders/entries?epoch= | {"last":"1"} | 400 | as a number
+        leasestate/orders/entries?epoch=999 | {"last":"1"} | 412 | not 999
+        leasestate/orders/entries?expected= | {"last":"1"} | 412 | expected
+        leasestate/orders/entries?expect=16 | {"last":"1"} | 400 | Unknown condition
+        leasestate/orders/entries?expected=17 | {"last":"1","a":"1"} | 400 | exactly one
+        leasestate/orders?expected=17 | {"last":"1"} | 400 | add /entries
+        leasestate/feeds/0?expected=17 | {"last":"1"} | 400 | add /entries
+        leasestate/feeds/0/entries?epoch=1 | {"last":"1"} | 400 | only the condition
+        leasestate/feeds/0/entry | {"last":"1"} | 404 | /entries
+        """.lines().toList()) {
+            String[] cells = row.split(" [|] ", -1);
+            assertAnswer(send("POST", "/" + cells[0], cells[1]), Integer.parseInt(cells[2]), cells[3]);
+        }
+        assertThat(term.isSurrendering()).isFalse();
+        assertThat(application.partitions().checkpoints(0)).containsAllEntriesOf(BEFORE);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void onlyTheNamedCheckpointIsSetAndAnImportLogsWhatItRemoves(CapturedOutput output) throws Exception {
+        for (String path : IMPORTS) {
+            assertAnswer(send("POST", path, "{\"epoch\":\"a+b\",\"other\":\"1\"}"), 200, "other");
+            String skip = path + "/entries?expected=a%2Bb";
+            assertAnswer(send("POST", skip, "{\"epoch\":\"confidential\"}"), 200, "{\"epoch\":\"a+b\"}");
+            assertAnswer(postToLeader(skip, "{\"epoch\":\"again\"}"), 412, "Nothing was set");
+            assertAnswer(send("GET", path, ""), 200, "{\"epoch\":\"confidential\",\"other\":\"1\"}");
+        }
+        assertThat(output)
+                .contains("has set the checkpoints [epoch]")
+                .containsPattern("orders: .* removed the checkpoints .*last")
+                .containsPattern("partition 0.* removed the checkpoints .*last")
+                .doesNotContain("confidential");
+    }
+
+    @Test
+    void workOfAnyNameIsPausedRunAndResumed() throws Exception {
+        String job = "/lease/invoices/reports.send%232";
+        String run = "{\"action\":\"run\",\"time\":\"2020-06-01T01:00:00Z\"}";
+        assertAnswer(postToLeader(job, "{\"action\":\"pause\"}"), 200, "reports.send#2 is paused");
+        assertAnswer(postToLeader(job, run), 202, "reports.send#2 runs for");
+        application.context().getBean(ManualScheduler.class).runDue();
+        assertAnswer(postToLeader(job, run), 200, "already completed");
+        assertThat(postToLeader("/lease/invoices/-", "{\"action\":\"pause\",\"name\":\"shop/changes;eu\"}")
+                        .body())
+                .contains("is paused");
+        assertAnswer(postToLeader(job, "{\"action\":\"resume\"}"), 200, "Still paused: [shop/changes;eu]");
+        assertAnswer(postToLeader("/lease/invoices/reports", run), 404, "reports.send#2");
+        assertThat(begin("POST", job, "Content-Length: 20000", "")).contains(" 413");
+    }
+
+    @Test
+    void aStandbyRefusesAndClosesTheConnection() throws Exception {
+        lease("resting").rest(Duration.ofDays(1));
+        await().until(() -> !lease("resting").isHeld());
+        for (String path : List.of("/lease/resting/*", "/lease/resting/leader", "/leasestate/resting/entries")) {
+            assertThat(begin("POST", path, "Content-Length: 2", "{}", "doesn't lead"))
+                    .contains(" 409")
+                    .containsIgnoringCase("Connection: close");
+        }
+        assertAnswer(send("POST", "/lease/resting", "{}"), 200, "didn't lead");
+    }
+
+    private static HttpResponse<String> postToLeader(String path, String json) {
+        return await().pollDelay(Duration.ZERO)
+                .until(() -> send("POST", path, json), answer -> answer.statusCode() != 409);
     }
 
     @Test

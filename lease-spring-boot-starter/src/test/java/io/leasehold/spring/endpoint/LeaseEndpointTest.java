@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.json.JsonParserFactory;
 
 /** What operators see of the lease and can do to it over HTTP. */
@@ -149,6 +150,11 @@ class LeaseEndpointTest {
         try (Application leader = leading()) {
             assertThat(post(leader, "/lease/orders", "{}").statusCode()).isEqualTo(405);
             assertThat(post(leader, "/lease/orders", "{").statusCode()).isEqualTo(405);
+            assertThat(post(leader, "/lease/orders/*", "{\"action\":\"pause\"}").statusCode())
+                    .isEqualTo(404);
+            assertThat(post(leader, "/leasestate/orders/entries", "{\"a\":\"1\"}")
+                            .statusCode())
+                    .isEqualTo(404);
             assertThat(leader.get("/leasestate").statusCode()).isEqualTo(404);
             assertThat(leader.get("/leasestate/orders").statusCode()).isEqualTo(404);
             assertThat(leader.lease().isHeld()).isTrue();
@@ -192,7 +198,7 @@ class LeaseEndpointTest {
     @Test
     @Tag("slow")
     void aWrongNameOrTimeIsRefusedWithTheReason() throws Exception {
-        try (Application leader = leading(WRITABLE)) {
+        try (Application leader = leading(WRITABLE, STATE_WRITABLE)) {
             HttpResponse<String> unknown = post(leader, "/lease/invoices", "{}");
             assertThat(unknown.statusCode()).isEqualTo(404);
             assertThat(unknown.body()).contains("There is no lease invoices");
@@ -203,7 +209,51 @@ class LeaseEndpointTest {
             assertThat(unclear.statusCode()).isEqualTo(400);
             assertThat(unclear.body()).contains("'soon' is not a valid duration");
             assertThat(post(leader, "/lease/orders", "{").body()).contains("isn't valid JSON");
+
+            await().until(
+                            () -> post(leader, "/lease/orders/*", "{\"action\":\"pause\"}"),
+                            answer ->
+                                    answer.statusCode() == 400 && answer.body().contains("state"));
+            assertThat(post(leader, "/leasestate/orders/entries", "{\"a\":\"1\"}")
+                            .body())
+                    .contains("has no state");
             assertThat(leader.lease().isHeld()).isTrue();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void noRequestLetsAnInstanceLeadThatIsNoCandidate() throws Exception {
+        try (Application watcher = start(WRITABLE, "lease.candidate=false")) {
+            HttpResponse<String> refused = post(watcher, "/lease/orders", "{\"rest\":\"0s\"}");
+            assertThat(refused.statusCode()).isEqualTo(400);
+            assertThat(refused.body()).contains("lease.candidate");
+
+            assertThat(post(watcher, "/lease/orders", "{\"rest\":\"1ms\"}").statusCode())
+                    .isEqualTo(200);
+            watcher.clock().advance(Duration.ofMinutes(1));
+            try (Application candidate = leading()) {
+                assertThat(candidate.lease().requireEpoch()).isOne();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"servlet", "reactive"})
+    @Tag("full")
+    void aRefusalOverHttp2HasNoConnectionHeader(String type) throws Exception {
+        try (Application watcher = start(
+                WRITABLE,
+                "lease.candidate=false",
+                "server.http2.enabled=true",
+                "spring.main.web-application-type=" + type)) {
+            // The first request upgrades the connection.
+            send(watcher, "/actuator/lease", HttpRequest.newBuilder());
+            HttpResponse<String> refused = post(watcher, "/lease/orders/*", "{}");
+
+            assertThat(refused.version()).isEqualTo(HttpClient.Version.HTTP_2);
+            assertThat(refused.statusCode()).isEqualTo(409);
+            assertThat(refused.headers().firstValue("Connection")).isEmpty();
         }
     }
 
