@@ -7,10 +7,13 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.store.LeaseRecord.Term;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Set;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -29,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param unconfirmedStreak the current number of consecutive unverified renewals
  * @param refusedCommits commits by this instance that were refused because another leader had taken over
  * @param terms the last terms, newest last
+ * @param pauses see {@link LeaderLifecycle#pauses()}
+ * @param hangingCalls the calls that have neither finished nor committed within their limit
  */
 record LeaseView(
         String name,
@@ -42,7 +47,7 @@ record LeaseView(
         Listeners listeners,
         List<Term> terms,
         List<JobView> jobs,
-        List<StreamView> streams) {
+        List<StreamView> streams, Map<String, Instant> pauses, long hangingCalls) {
 
     record Leader(String holder, long epoch, @Nullable Instant since) {}
 
@@ -50,6 +55,7 @@ record LeaseView(
      * The instance that serves the request.
      *
      * @param role {@code leader}, {@code standby} or {@code none}
+     * @param candidate whether it may ever lead. If not, its role is {@code none}, and it only watches the lease
      * @param steppingDown whether it leads, and its work is stopping
      * @param readable whether it can read the lease
      * @param failure why it can't read the lease or the state; null if it can
@@ -59,7 +65,7 @@ record LeaseView(
      */
     record Instance(
             String holder,
-            String role,
+            String role, boolean candidate,
             boolean steppingDown,
             boolean readable,
             @Nullable String failure,
@@ -73,27 +79,31 @@ record LeaseView(
             List<String> running,
             List<String> stopped,
             int inFlight,
-            @Nullable String failure) {}
+            @Nullable String failure, List<Messages> messages) {}
+
+/** The messages of one listener since this instance started. */
+record Messages(String name, long handled, long failed, boolean paused) {}
 
     static LeaseView of(
             LeaderLifecycle lifecycle, @Nullable LeaseInstances known, List<StreamStatus> streams, Instant now) {
         LeaderLease lease = lifecycle.lease();
         LeaseStatus status = lease.status();
+ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
         return new LeaseView(
                 lease.settings().name(),
                 lease.location(),
                 leader(status),
-                instance(status, now),
+                instance(status, managed.isCandidate(), now),
                 known == null ? null : instances(known.of(lease.settings().name()), leader(status)),
                 status.unverifiedRenews(),
                 status.unverifiedStreak(),
                 lease.counts().commits().getOrDefault(CommitOutcome.FENCED, 0L),
-                listeners(lifecycle.listeners()),
+                listeners(lifecycle.listeners(), messages(managed)),
                 status.terms(),
                 lifecycle.jobs().stream()
-                        .map(job -> JobView.of(job, lease.isHeld()))
+                        .map(job -> JobView.of(job, managed.work().jobs().detailsOf(job.name()), lease.isHeld()))
                         .toList(),
-                StreamView.of(lease.settings().name(), streams));
+                StreamView.of(lease.settings().name(), streams), lifecycle.pauses(), managed.calls().hanging());
     }
 
     /**
@@ -118,28 +128,36 @@ record LeaseView(
         return instances;
     }
 
-    private static Instance instance(LeaseStatus status, Instant now) {
+    private static Instance instance(LeaseStatus status, boolean candidate, Instant now) {
         return new Instance(
                 status.holder(),
-                status.role(),
+                candidate ? status.role() : "none", candidate,
                 status.phase() == Phase.DRAINING,
                 status.reachable(),
                 status.reachable() ? status.stateFailure() : status.lastFailure(),
                 status.lastConfirmed(),
                 after(now, status.remaining()),
-                after(now, status.resting()));
+                candidate ? after(now, status.resting()) : null);
     }
 
     private static @Nullable Instant after(Instant now, Duration time) {
         return time.isZero() ? null : now.plus(time);
     }
 
-    private static Listeners listeners(ListenersStatus status) {
+private static List<Messages> messages(ManagedLease managed) {
+Admission admission = managed.work().admission();
+// A method that listens to a Redis channel has counts, but no container that a pause could stop.
+Set<String> pausable = managed.operations().names();
+return new TreeMap<>(admission.messageCounts()).entrySet().stream()
+.map(each -> new Messages(each.getKey(), each.getValue().handled(), each.getValue().failed(), pausable.contains(each.getKey()) && admission.pauses().includes(each.getKey()))).toList();
+}
+
+private static Listeners listeners(ListenersStatus status, List<Messages> messages) {
         return new Listeners(
                 status.stage().name().toLowerCase(Locale.ROOT).replace('_', ' '),
                 status.running(),
                 status.stopped(),
                 status.inFlight(),
-                status.startFailure());
+                status.startFailure(), messages);
     }
 }

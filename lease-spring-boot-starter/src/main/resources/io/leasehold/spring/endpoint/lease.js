@@ -6,6 +6,15 @@ const main = document.querySelector('main');
 const errorBanner = document.querySelector('[role=alert]');
 const announcement = document.querySelector('[role=status]');
 let lastResponseAt = null;
+let failedPolls = 0;
+
+/** The age at which an answer is marked as old, and the age at which an instance or a lease is forgotten. */
+const staleMs = 15_000;
+const forgetMs = 60_000;
+
+/** By lease name: the latest answer of each instance, and the answer that is shown. Each poll may reach another instance. */
+const keptLeases = new Map();
+const keptPartitions = new Map();
 
 /** Creates an element with the given children. Strings become text nodes, and are never parsed as HTML. */
 function el(tag, className, ...content) {
@@ -55,7 +64,58 @@ function clock(instant) {
   return date.toLocaleString([], today ? {timeStyle: 'medium'} : {month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit'});
 }
 
-function headline({name, leader}, now) {
+const age = answer => Date.now() - answer.receivedAt;
+const source = answer => answer.holder ? short(answer.holder) : 'An instance';
+
+/** An instance keeps the role after its term has expired, until its work has stopped. */
+const isLeader = ({instance}) => instance.role === 'leader' && Boolean(instance.leadsUntil);
+
+/** An instance outside the election doesn't read the lease. One that reports candidate=false does. */
+const knowsLeader = ({leader, instance}) =>
+  Boolean(leader) || instance.readable && (instance.role !== 'none' || instance.candidate === false);
+
+/** Orders answers without comparing the instances' clocks. The end of a term lies between two epochs. */
+const progress = lease => knowsLeader(lease) ? lease.leader?.epoch ?? (lease.terms.at(-1)?.epoch ?? 0) + 0.5 : 0;
+
+/** A leader's answer stays at any age while the others confirm its term. After a restore, the epoch can also fall. */
+function replacesLease(next, shown) {
+  return isLeader(next) || progress(next) > progress(shown)
+    || age(shown) > staleMs && !(isLeader(shown) && progress(next) === progress(shown));
+}
+
+const knowsShares = ({instances, failure}) => Object.keys(instances).length > 0 && !failure;
+
+function replacesShares(next, shown) {
+  return age(shown) > staleMs || knowsShares(next) && !(knowsShares(shown) && shown.holder in next.instances);
+}
+
+/** Adds the answers of one response, and forgets the instances and leases that no longer appear. */
+function keep(kept, answers, replaces) {
+  for (const next of answers) {
+    const {shown = next, all = []} = kept.get(next.name) ?? {};
+    kept.set(next.name, {
+      shown: next.holder && next.holder === shown.holder || replaces(next, shown) ? next : shown,
+      all: [next, ...all.filter(other => other.holder !== next.holder)]
+    });
+  }
+  for (const [name, entry] of kept) {
+    entry.all = entry.all.filter(answer => age(answer) <= forgetMs).sort((a, b) => a.holder.localeCompare(b.holder));
+    if (!entry.all.length) kept.delete(name);
+  }
+}
+
+function receive({now, leases, partitioned}) {
+  const times = {now: Date.parse(now), receivedAt: Date.now()};
+  // Earlier releases send no pauses, and no holder for partitions.
+  keep(keptLeases, leases.map(lease => ({pauses: {}, ...lease, ...times, holder: lease.instance.holder})), replacesLease);
+  keep(keptPartitions, Object.entries(partitioned).map(([name, view]) => ({holder: '', ...view, ...times, name})), replacesShares);
+}
+
+const isPaused = ({pauses}, name) => Object.hasOwn(pauses, '*') || Object.hasOwn(pauses, name);
+
+function headline(lease, now) {
+  const {name, leader} = lease;
+  if (!knowsLeader(lease)) return [el('h2', '', 'The leader of ', el('b', '', name), ' is unknown')];
   if (!leader) return [el('h2', 'bad', 'Nobody leads ', el('b', '', name))];
   const since = leader.since ? `, for ${time(now - Date.parse(leader.since))}` : '';
   return [
@@ -68,22 +128,26 @@ function fact(name, value, more, isBad) {
   return el('div', '', el('h3', '', name), el('p', isBad ? 'big bad' : 'big', value), el('p', '', el('small', '', more)));
 }
 
-function instance({instance}, now) {
-  const {role, steppingDown, readable, confirmed, leadsUntil, restsUntil} = instance;
-  const does = steppingDown ? 'steps down' : {leader: 'leads', standby: 'stands by'}[role] ?? 'is not in the election';
+function instance(lease, now) {
+  const {role, candidate, steppingDown, readable, confirmed, leadsUntil, restsUntil} = lease.instance;
+  const does = candidate === false ? 'never leads'
+    : steppingDown ? 'steps down' : {leader: 'leads', standby: 'stands by'}[role] ?? 'is not in the election';
   const more = restsUntil ? `Rests for ${time(Date.parse(restsUntil) - now)}`
     : confirmed ? `Renewed ${time(now - Date.parse(confirmed))} ago, ${time(Date.parse(leadsUntil) - now)} left`
     : readable ? 'Reads the lease' : "Can't read the lease";
-  return fact('This instance', `${short(instance.holder)} ${does}`, more, !readable);
+  return fact(`This instance, ${time(age(lease))} ago`, `${source(lease)} ${does}`, more, !readable);
 }
 
-function listeners({instance, listeners}) {
+function listeners(lease) {
+  const {instance, listeners} = lease;
   const {running, stopped, inFlight, stage} = listeners;
-  const all = running.length + stopped.length;
   const leads = instance.role === 'leader';
+  const paused = [...listeners.messages ?? [], ...lease.streams]
+    .filter(work => leads && (work.paused ?? isPaused(lease, work.name))).map(({name}) => name);
+  const all = new Set([...running, ...stopped, ...paused]).size;
   const value = all === 0 ? 'None' : leads ? `${running.length} of ${all} run` : `0 of ${all} run`;
   const names = leads && stopped.length ? `Not running: ${stopped.join(', ')}` : [...running, ...stopped].join(', ');
-  const more = [names, inFlight ? `messages and calls in progress: ${inFlight}` : ''].filter(Boolean).join('; ');
+  const more = [names, paused.length && `${paused.length} paused`, inFlight ? `messages and calls in progress: ${inFlight}` : ''].filter(Boolean).join('; ');
   return fact('Listener containers', value, more,
     leads ? stage === 'started' && stopped.length : running.length);
 }
@@ -166,25 +230,40 @@ function scheduleCell(schedule) {
   return kind ? cell(`every ${readableDurations(period)}`, false, kind) : cell(schedule);
 }
 
-function jobs({jobs, instance}) {
-  const leads = instance.role === 'leader';
-  const rows = jobs.map(({name, schedule, lastRun, outcome, nextRun, running, overdueSeconds, missed}) => [
-    name,
-    scheduleCell(schedule),
-    cell(lastRun ? clock(lastRun) : leads ? 'None known' : 'Unknown'),
-    cell({success: 'Succeeded', failure: 'Failed'}[outcome] ?? '–', outcome === 'failure'),
-    cell(nextRun ? clock(nextRun) : '–'),
-    cell(running ? 'Yes' : 'No'),
-    cell(overdueSeconds ? time(overdueSeconds * 1000) : overdueSeconds === 0 ? 'No' : 'Unknown', overdueSeconds,
-      missed ? `${missed} missed` : '')]);
+/** A run in progress hides an earlier success, but not an earlier failure. */
+function outcomeCell({outcome, failure, running, stuck}, paused) {
+  // The class's name without its package. The tooltip has the full name.
+  const cause = failure?.split('.').at(-1);
+  const result = stuck ? cell('Hangs', true)
+    : paused ? cell('Paused', false, outcome === 'failure' ? 'Last run failed' : '')
+    : outcome === 'failure' ? cell('Failed', true, cause)
+    : cell(running ? 'In progress' : outcome ? 'Succeeded' : '–');
+  return Object.assign(result, {title: failure ?? ''});
+}
+
+function jobs(lease) {
+  const leads = isLeader(lease);
+  const rows = lease.jobs.map(job => {
+    const {name, schedule, lastRun, nextRun, running, runningSince, stuck, overdueSeconds, missed} = job;
+    const paused = isPaused(lease, name);
+    const overdue = paused ? '–' : overdueSeconds ? time(overdueSeconds * 1000) : stuck ? '–' : leads ? 'No' : 'Unknown';
+    return [
+      name,
+      scheduleCell(schedule),
+      cell(lastRun ? clock(lastRun) : leads ? 'None known' : 'Unknown'),
+      outcomeCell(job, paused),
+      cell(nextRun && !paused ? clock(nextRun) : '–'),
+      cell(runningSince ? `For ${time(lease.now - Date.parse(runningSince))}` : running ? 'Yes' : leads ? 'No' : 'Not here', stuck),
+      cell(overdue, overdueSeconds && !paused, missed ? `${missed} missed` : '')];
+  });
   return table('Jobs', ['Job', 'Schedule', 'Last run', 'Outcome', 'Next run', 'Running', 'Overdue'], rows,
     leads ? '' : 'Only the leader knows the last run, and whether a job is overdue.');
 }
 
-function streams(streams) {
-  const rows = streams.map(({name, readings, handled, reconnects, failures, forgottenPositions, silenceSeconds, failure}) => [
+function streams(streams, owner = 'this instance') {
+  const rows = streams.map(({name, paused, readings, handled, reconnects, failures, forgottenPositions, silenceSeconds, failure}) => [
     name,
-    cell(failure ? 'Fails' : silenceSeconds == null ? 'Not here' : readings ? 'Reads' : 'Reconnects', failure,
+    paused ? cell('Paused') : cell(failure ? 'Fails' : silenceSeconds == null ? 'Not here' : readings ? 'Reads' : 'Reconnects', failure,
       readings > 1 ? plural(readings, 'reading') : ''),
     cell(silenceSeconds == null ? '–' : time(silenceSeconds * 1000)),
     cell(handled),
@@ -192,6 +271,18 @@ function streams(streams) {
     cell(failures),
     cell(forgottenPositions, forgottenPositions)]);
   return table('Streams', ['Stream', 'Status', 'Silent for', 'Handled', 'Reconnects', 'Failures', 'Positions given up'], rows,
+    `The counts are those of ${owner}, since its start.`);
+}
+
+function messages(lease) {
+  const {messages = [], running, stopped, stage} = lease.listeners;
+  const rows = messages.map(({name, handled, failed, paused}) => [
+    name,
+    running.includes(name) ? cell('Runs') : !isLeader(lease) ? cell('Not here') : paused ? cell('Paused')
+      : stopped.includes(name) ? cell('Stopped', stage === 'started') : cell('–'),
+    cell(handled),
+    cell(failed, failed && !paused)]);
+  return table('Listeners', ['Listener', 'Status', 'Handled', 'Failures'], rows,
     'The counts are those of this instance, since its start.');
 }
 
@@ -199,16 +290,40 @@ function streams(streams) {
 const notes = (...failures) => [...new Set(failures)].filter(Boolean)
   .map(failure => el('p', 'note', readableDurations(failure)));
 
-function article(lease, now) {
+const remark = text => el('p', 'note neutral', text);
+
+/** The notes of the shown answer, and then those of the other instances with their name and age. */
+function allNotes({shown, all}, notesOf) {
+  const foreign = all.filter(other => other.holder !== shown.holder).flatMap(other =>
+    notesOf(other).map(note => el('p', 'note', `${source(other)}, ${time(age(other))} ago: `, ...note.childNodes)));
+  const stale = age(shown) > staleMs && `${source(shown)} last answered ${time(age(shown))} ago. What follows may be outdated.`;
+  return [...notes(stale), ...notesOf(shown), ...foreign];
+}
+
+/** The failures of work count only in the shown answer, because another one may be from an earlier term. */
+function leaseNotes(lease, isShown) {
+  const {instance, listeners, streams, hangingCalls} = lease;
+  const work = isShown ? [listeners, ...streams.filter(({name}) => !isPaused(lease, name))] : [];
+  return notes(instance.failure, ...work.map(({failure}) => failure),
+    hangingCalls && `${plural(hangingCalls, 'call')} ${hangingCalls === 1 ? 'hangs' : 'hang'}. The log has the stack trace.`);
+}
+
+function article(kept) {
+  const lease = kept.shown;
+  const {now} = lease;
   return el('article', '',
     ...headline(lease, now),
     ...others(lease),
-    ...notes(lease.instance.failure, lease.listeners.failure, ...lease.streams.map(stream => stream.failure)),
+    ...allNotes(kept, answer => leaseNotes(answer, answer === lease)),
+    ...lease.leader && lease.leader.holder !== lease.holder
+      ? [remark(`The leader hasn't answered this page. ${source(lease)} doesn't know whether work fails, hangs or is paused.`)] : [],
+    ...Object.entries(lease.pauses).map(([name, since]) => remark(`${name === '*' ? 'All work' : name} is paused, since ${clock(since)}.`)),
     ...lease.terms.length ? [strip(lease.terms, now)] : [],
     el('section', 'facts', instance(lease, now), listeners(lease),
       renewals(lease), count('Refused commits', lease.refusedCommits)),
     ...jobs(lease),
-    ...streams(lease.streams),
+    ...streams(lease.streams.map(stream => ({...stream, paused: isPaused(lease, stream.name)}))),
+    ...messages(lease),
     ...lease.terms.length ? [el('h3', '', 'The last terms'), terms(lease.terms, now)] : [],
     el('p', 'place', `Kept in ${lease.location}`));
 }
@@ -223,9 +338,19 @@ function problem({kind, count, partitions, descriptions}) {
     ...descriptions.flatMap(description => [el('br', ''), readableDurations(description)]));
 }
 
+const partitionNotes = ({stateFailure, failure, streams, problems}) =>
+  [...notes(stateFailure, failure, ...streams.map(stream => stream.failure)), ...problems.map(problem)];
+
 /** Shows a partitioned lease, and the partitions of each instance. */
-function shares(name, {total, held, share, free, moved, failure, stateFailure, problems, instances, streams: read, ...counts}) {
+function shares(kept) {
+  const {name, total, held, share, free, moved, stateFailure, problems, instances, streams: read, ...counts} = kept.shown;
   const all = Object.entries(instances);
+  if (!all.length && !counts.holder && !stateFailure) {
+    return el('article', '', el('h2', '', el('b', '', name)), ...allNotes(kept, partitionNotes),
+      remark("This instance takes no partitions, and doesn't know who works on them."));
+  }
+  const heard = kept.all.filter(({holder}) => holder in instances);
+  const unheard = Object.keys(instances).filter(id => !heard.some(({holder}) => holder === id));
   const strip = el('div', 'strip', ...all.map(([id, numbers]) => {
     const part = coloured(id, el('span', '', el('b', '', short(id), el('small', '', plural(numbers.length, 'partition')))));
     part.style.flexGrow = numbers.length;
@@ -241,15 +366,17 @@ function shares(name, {total, held, share, free, moved, failure, stateFailure, p
   return el('article', '',
     el('h2', free === total ? 'bad' : '', free === total ? 'Nobody works on ' : '', el('b', '', name)),
     el('p', 'since', `${plural(total, 'partition')} on ${plural(all.length, 'instance')}`),
-    ...notes(stateFailure, failure, ...read.map(stream => stream.failure)),
-    ...problems.map(problem),
+    ...allNotes(kept, partitionNotes),
+    ...unheard.length && counts.holder
+      ? [remark(`No answer from ${unheard.map(short).join(', ')}. Each instance knows only the problems of its own partitions.`)] : [],
     strip,
     el('section', 'facts',
-      fact('This instance', `works on ${held}`, `Its share is ${share}`),
+      fact(`This instance, ${time(age(kept.shown))} ago`, `${source(kept.shown)} works on ${held}`, `Its share is ${share}`),
       fact('Partitions without an instance', String(free), free && !stateFailure && !problems.length ? 'They are taken over soon' : '', free),
       fact('Partitions given away', String(moved), 'By this instance, since its start'),
       renewals(counts)),
-    ...streams(read),
+    ...heard.length < 2 ? streams(read) : streams(heard.flatMap(answer =>
+      answer.streams.map(stream => ({...stream, name: `${stream.name} on ${source(answer)}`}))), 'each instance'),
     el('ul', 'terms shares', ...all.map(([id, numbers]) => el('li', '',
       coloured(id, el('span', 'who', short(id))),
       el('span', '', numbers.length ? `Partitions ${numbers.join(', ')}` : 'No partitions')))));
@@ -266,15 +393,15 @@ function patch(old, next) {
   [...old.childNodes].forEach((part, i) => patch(part, parts[i]));
 }
 
-function show({now, leases, partitioned}) {
-  patch(main.firstElementChild, el('div', '',
-    ...leases.map(lease => article(lease, Date.parse(now))),
-    ...Object.entries(partitioned).map(([name, status]) => shares(name, status))));
+function show() {
+  const leases = [...keptLeases.values()];
+  const partitioned = [...keptPartitions.values()];
+  patch(main.firstElementChild, el('div', '', ...leases.map(article), ...partitioned.map(shares)));
   const news = [
-    ...leases.map(({name, leader}) =>
-      leader ? `${name} is led by ${short(leader.holder)}, epoch ${leader.epoch}.` : `Nobody leads ${name}.`),
-    ...Object.entries(partitioned).map(([name, {instances}]) => `${name} is shared by ${plural(Object.keys(instances).length, 'instance')}.`)
-  ].join(' ');
+    ...leases.map(({shown}) => `${headline(shown, shown.now)[0].textContent}${shown.leader ? `, epoch ${shown.leader.epoch}` : ''}.`),
+    ...partitioned.map(({shown}) => shown).filter(knowsShares)
+      .map(({name, instances}) => `${name} is shared by ${plural(Object.keys(instances).length, 'instance')}.`)
+  ].join(' ') || 'Leases';
   if (announcement.textContent !== news) announcement.textContent = news;
   document.title = news;
 }
@@ -287,19 +414,24 @@ function showError(problem) {
 }
 
 async function poll() {
+  let problem = '';
   try {
-    const response = await fetch(json, {headers: {Accept: 'application/json'}, signal: AbortSignal.timeout(4000)});
+    // Asks the instance to close the connection, because a load balancer may keep it on one instance.
+    const response = await fetch(`${json}?reconnect`, {headers: {Accept: 'application/json'}, signal: AbortSignal.timeout(4000)});
     if (response.ok) {
-      show(await response.json());
+      receive(await response.json());
       lastResponseAt = Date.now();
-      showError('');
     } else {
-      showError(`This instance answers with status ${response.status}.`);
+      problem = `This instance answers with status ${response.status}.`;
     }
   } catch {
-    showError("This instance doesn't answer any more.");
+    problem = "This instance doesn't answer any more.";
   }
   setTimeout(poll, 1000);
+  failedPolls = problem ? failedPolls + 1 : 0;
+  // Behind a load balancer, one instance that is down fails only some of the polls.
+  showError(failedPolls >= 3 || !lastResponseAt ? problem : '');
+  if (lastResponseAt) show();
 }
 
 poll();

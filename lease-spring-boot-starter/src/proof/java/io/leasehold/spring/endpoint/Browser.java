@@ -81,6 +81,10 @@ final class Browser implements AutoCloseable {
         post(session + "/url", Map.of("url", url));
     }
 
+    void runBeforeEachPage(String script) {
+        tell("Page.addScriptToEvaluateOnNewDocument", Map.of("source", script));
+    }
+
     /** What a person reads. */
     String text() {
         return run("return document.body.innerText").asString();

@@ -33,6 +33,7 @@ import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.aot.generate.GenerationContext;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.beans.factory.aot.AotServices;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.aot.BeanRegistrationCode;
@@ -108,6 +109,18 @@ class RuntimeHintsTest {
                 .allMatch(name -> reflection()
                         .onType(ClassUtils.resolveClassName(name, null))
                         .test(HINTS));
+    }
+
+    @Test
+    void theActuatorDerivesTheHintsOfThePagesJson() throws ClassNotFoundException {
+        String endpoint = "io.leasehold.spring.endpoint.";
+        RuntimeHints hints = new RuntimeHints();
+
+        new ReflectiveRuntimeHintsRegistrar().registerRuntimeHints(hints, Class.forName(endpoint + "LeaseEndpoint"));
+
+        assertThat(hints)
+                .matches(reflection().onMethodInvocation(Class.forName(endpoint + "LeaseView$Messages"), "handled"))
+                .matches(reflection().onMethodInvocation(Class.forName(endpoint + "JobView"), "stuck"));
     }
 
     @Test

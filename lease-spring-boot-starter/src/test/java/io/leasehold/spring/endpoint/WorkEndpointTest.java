@@ -90,7 +90,8 @@ class WorkEndpointTest {
         assertThat(read("/leases/0/jobs")).isEqualTo(JsonMapper.shared().readTree("""
                 [{"name": "reports.send", "schedule": "cron 0 0 2 * * *", "lastRun": "2030-06-01T02:00:00Z",
                   "outcome": "failure", "nextRun": "2030-06-02T02:00:00Z", "running": false, "overdueSeconds": 1200,
-                  "successes": 0, "failures": 1, "missed": 0}]
+                  "successes": 0, "failures": 1, "missed": 0,
+                  "failure": "java.lang.IllegalStateException", "runningSince": null, "stuck": false}]
                 """));
 
         LeaderLease lease = lifecycle.lease();
