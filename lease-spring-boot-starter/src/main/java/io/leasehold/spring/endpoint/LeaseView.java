@@ -13,10 +13,10 @@ import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.store.LeaseRecord.Term;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Set;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +47,9 @@ record LeaseView(
         Listeners listeners,
         List<Term> terms,
         List<JobView> jobs,
-        List<StreamView> streams, Map<String, Instant> pauses, long hangingCalls) {
+        List<StreamView> streams,
+        Map<String, Instant> pauses,
+        long hangingCalls) {
 
     record Leader(String holder, long epoch, @Nullable Instant since) {}
 
@@ -65,7 +67,8 @@ record LeaseView(
      */
     record Instance(
             String holder,
-            String role, boolean candidate,
+            String role,
+            boolean candidate,
             boolean steppingDown,
             boolean readable,
             @Nullable String failure,
@@ -79,16 +82,17 @@ record LeaseView(
             List<String> running,
             List<String> stopped,
             int inFlight,
-            @Nullable String failure, List<Messages> messages) {}
+            @Nullable String failure,
+            List<Messages> messages) {}
 
-/** The messages of one listener since this instance started. */
-record Messages(String name, long handled, long failed, boolean paused) {}
+    /** The messages of one listener since this instance started. */
+    record Messages(String name, long handled, long failed, boolean paused) {}
 
     static LeaseView of(
             LeaderLifecycle lifecycle, @Nullable LeaseInstances known, List<StreamStatus> streams, Instant now) {
         LeaderLease lease = lifecycle.lease();
         LeaseStatus status = lease.status();
-ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
+        ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
         return new LeaseView(
                 lease.settings().name(),
                 lease.location(),
@@ -103,7 +107,9 @@ ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
                 lifecycle.jobs().stream()
                         .map(job -> JobView.of(job, managed.work().jobs().detailsOf(job.name()), lease.isHeld()))
                         .toList(),
-                StreamView.of(lease.settings().name(), streams), lifecycle.pauses(), managed.calls().hanging());
+                StreamView.of(lease.settings().name(), streams),
+                lifecycle.pauses(),
+                managed.calls().hanging());
     }
 
     /**
@@ -131,7 +137,8 @@ ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
     private static Instance instance(LeaseStatus status, boolean candidate, Instant now) {
         return new Instance(
                 status.holder(),
-                candidate ? status.role() : "none", candidate,
+                candidate ? status.role() : "none",
+                candidate,
                 status.phase() == Phase.DRAINING,
                 status.reachable(),
                 status.reachable() ? status.stateFailure() : status.lastFailure(),
@@ -144,20 +151,31 @@ ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
         return time.isZero() ? null : now.plus(time);
     }
 
-private static List<Messages> messages(ManagedLease managed) {
-Admission admission = managed.work().admission();
-// A method that listens to a Redis channel has counts, but no container that a pause could stop.
-Set<String> pausable = managed.operations().names();
-return new TreeMap<>(admission.messageCounts()).entrySet().stream()
-.map(each -> new Messages(each.getKey(), each.getValue().handled(), each.getValue().failed(), pausable.contains(each.getKey()) && admission.pauses().includes(each.getKey()))).toList();
-}
+    private static List<Messages> messages(ManagedLease managed) {
+        Admission admission = managed.work().admission();
+        // A method that listens to a Redis channel has counts, but no container that a pause could stop.
+        Set<String> pausable = managed.operations().names();
+        return new TreeMap<>(admission.messageCounts())
+                .entrySet().stream()
+                        .map(each -> new Messages(
+                                each.getKey(),
+                                each.getValue().handled(),
+                                each.getValue().failed(),
+                                pausable.contains(each.getKey())
+                                        && !admission
+                                                .pauses()
+                                                .durationOf(each.getKey())
+                                                .isZero()))
+                        .toList();
+    }
 
-private static Listeners listeners(ListenersStatus status, List<Messages> messages) {
+    private static Listeners listeners(ListenersStatus status, List<Messages> messages) {
         return new Listeners(
                 status.stage().name().toLowerCase(Locale.ROOT).replace('_', ' '),
                 status.running(),
                 status.stopped(),
                 status.inFlight(),
-                status.startFailure(), messages);
+                status.startFailure(),
+                messages);
     }
 }

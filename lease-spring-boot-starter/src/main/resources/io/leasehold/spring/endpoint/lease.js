@@ -70,9 +70,12 @@ const source = answer => answer.holder ? short(answer.holder) : 'An instance';
 /** An instance keeps the role after its term has expired, until its work has stopped. */
 const isLeader = ({instance}) => instance.role === 'leader' && Boolean(instance.leadsUntil);
 
-/** An instance outside the election doesn't read the lease. One that reports candidate=false does. */
-const knowsLeader = ({leader, instance}) =>
-  Boolean(leader) || instance.readable && (instance.role !== 'none' || instance.candidate === false);
+function knowsLeader({leader, instance}) {
+  // While the work of an expired term hangs, its instance still names itself.
+  if (leader) return leader.holder !== instance.holder || isLeader({instance});
+  // An instance outside the election doesn't read the lease, unless it reports candidate=false.
+  return instance.readable && (instance.role !== 'none' || instance.candidate === false);
+}
 
 /** Orders answers without comparing the instances' clocks. The end of a term lies between two epochs. */
 const progress = lease => knowsLeader(lease) ? lease.leader?.epoch ?? (lease.terms.at(-1)?.epoch ?? 0) + 0.5 : 0;
@@ -398,7 +401,7 @@ function show() {
   const partitioned = [...keptPartitions.values()];
   patch(main.firstElementChild, el('div', '', ...leases.map(article), ...partitioned.map(shares)));
   const news = [
-    ...leases.map(({shown}) => `${headline(shown, shown.now)[0].textContent}${shown.leader ? `, epoch ${shown.leader.epoch}` : ''}.`),
+    ...leases.map(({shown}) => `${headline(shown, shown.now)[0].textContent}${shown.leader && knowsLeader(shown) ? `, epoch ${shown.leader.epoch}` : ''}.`),
     ...partitioned.map(({shown}) => shown).filter(knowsShares)
       .map(({name, instances}) => `${name} is shared by ${plural(Object.keys(instances).length, 'instance')}.`)
   ].join(' ') || 'Leases';

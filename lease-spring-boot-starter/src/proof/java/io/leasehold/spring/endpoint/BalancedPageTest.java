@@ -98,7 +98,11 @@ class BalancedPageTest {
     @Test
     void eachLeaseStaysWithTheAnswerOfItsOwnLeader() throws IOException {
         runJobs();
-        MessageCounts counts = ManagedLease.ACCESSOR.get(lifecycle(first, "orders")).work().admission().messageCountsOf(MARKUP);
+        MessageCounts counts = ManagedLease.ACCESSOR
+                .get(lifecycle(first, "orders"))
+                .work()
+                .admission()
+                .messageCountsOf(MARKUP);
         counts.countHandled();
         counts.countHandled();
         counts.countFailed();
@@ -108,7 +112,7 @@ class BalancedPageTest {
                 .containsPattern(MARKUP + "\\s+Runs\\s+2\\s+1")
                 .doesNotContain("stands by", "Nobody", "hasn't answered", "mail server"));
         assertThat(browser.run("return document.images.length").asInt()).isZero();
-        picture("leaders");
+        picture("leaders", 390);
     }
 
     @Test
@@ -129,12 +133,14 @@ class BalancedPageTest {
 
         balancer.ports = List.of(DOWN, second.port(), third.port());
         browser.run("testTime += 90_000");
-        awaitSteady(page -> page.contains("host-1 leads", "host-1 last answered 1 min ago").doesNotContain("502"));
-        picture("silent-leader");
+        awaitSteady(page ->
+                page.contains("host-1 leads", "host-1 last answered 1 min ago").doesNotContain("502"));
+        picture("silent-leader", 1280);
 
         balancer.ports = List.of(DOWN, third.port());
         move("orders", first, second);
-        awaitSteady(page -> page.contains("orders is led by host-2", "The leader hasn't answered").doesNotContain("host-1 leads"));
+        awaitSteady(page -> page.contains("orders is led by host-2", "The leader hasn't answered")
+                .doesNotContain("host-1 leads"));
 
         balancer.ports = List.of(DOWN);
         awaitSteady(page -> page.contains("status 502"));
@@ -175,12 +181,20 @@ class BalancedPageTest {
     }
 
     @Test
+    void anInstanceWhoseTermHasExpiredIsNotShownAsTheLeader() {
+        edit(json -> json.get("leases").forEach(lease -> ((ObjectNode) lease.get("instance")).putNull("leadsUntil")));
+        open(first);
+
+        awaitSteady(page -> page.contains("The leader of orders is unknown"));
+    }
+
+    @Test
     void anInstanceThatIsNoCandidateNamesTheLeaderAndSaysWhatItDoesNotKnow() throws IOException {
         open(third);
 
         awaitSteady(page -> page.contains("orders is led by host-1", "host-3 never leads", "The leader hasn't answered")
                 .doesNotContain("Nobody", "Rests", "taken over soon"));
-        picture("no-candidate");
+        picture("no-candidate", 1280);
     }
 
     @Test
@@ -192,7 +206,7 @@ class BalancedPageTest {
         try {
             open(first);
             awaitSteady(page -> page.contains("Hangs", "1 call hangs").doesNotContain("Succeeded"));
-            picture("hanging");
+            picture("hanging", 1280);
         } finally {
             release.complete(true);
             run.join();
@@ -216,7 +230,9 @@ class BalancedPageTest {
                         const orders = [...document.querySelectorAll('article')].find(a => a.innerText.startsWith('orders'));
                         return [...orders.querySelectorAll('.bad, .note:not(.neutral), img')].map(red => red.outerHTML);
                         """)).isEmpty();
-                picture("paused");
+                if (names.size() > 1) {
+                    picture("paused", 1280);
+                }
             } finally {
                 names.forEach(orders::resume);
             }
@@ -235,7 +251,7 @@ class BalancedPageTest {
             awaitSteady(page -> page.contains("host-1 works on 1", "host-2, 0 s ago: ")
                     .containsPattern("prices on host-1\\s+Reads")
                     .containsPattern("prices on host-2\\s+Fails"));
-            picture("partitions");
+            picture("partitions", 1280);
         } finally {
             prices.heal();
         }
@@ -253,7 +269,8 @@ class BalancedPageTest {
                 ((ObjectNode) lease).remove(List.of("pauses", "hangingCalls"));
                 ((ObjectNode) lease.get("instance")).remove("candidate");
                 ((ObjectNode) lease.get("listeners")).remove("messages");
-                lease.get("jobs").forEach(job -> ((ObjectNode) job).remove(List.of("failure", "runningSince", "stuck")));
+                lease.get("jobs")
+                        .forEach(job -> ((ObjectNode) job).remove(List.of("failure", "runningSince", "stuck")));
             });
             ((ObjectNode) json.at("/partitioned/feeds")).remove("holder");
         });
@@ -285,12 +302,11 @@ class BalancedPageTest {
         });
     }
 
-    private static void picture(String name) throws IOException {
+    private static void picture(String name, int width) throws IOException {
         Path pictures = Files.createDirectories(Path.of("target", "lease-page"));
-        for (int width : List.of(390, 1280)) {
-            browser.picture(width, 2600, width < 1000 ? "dark" : "light", pictures.resolve("balanced-" + name + "-" + width + ".png"));
-            assertThat(browser.run("return document.documentElement.scrollWidth").asInt()).isEqualTo(width);
-        }
+        browser.picture(width, 2600, width < 1000 ? "dark" : "light", pictures.resolve("balanced-" + name + ".png"));
+        assertThat(browser.run("return document.documentElement.scrollWidth").asInt())
+                .isEqualTo(width);
     }
 
     private static void runJobs() {

@@ -184,7 +184,7 @@ class LeasePageTest {
             browser.open("http://localhost:" + leader.port() + "/actuator/lease/ui");
             await().untilAsserted(() -> assertThat(browser.text())
                     .containsPattern(
-                            "reports.send\\s+cron 0 0 2 \\* \\* \\*\\s+\\S.*\\d.*\\s+Failed\\s+\\S.*\\d.*\\s+No\\s+20 min")
+                            "reports.send\\s+cron 0 0 2 \\* \\* \\*\\s+\\S.*\\d.*\\s+Failed\\s+IllegalStateException\\s+\\S.*\\d.*\\s+No\\s+20 min")
                     .containsPattern("reports.collect\\s+every 1 min\\s+fixed delay\\s+\\S.*\\d.*\\s+Succeeded")
                     .containsPattern(Pattern.quote(HOSTILE) + "\\s+Reads\\s+\\d+ \\w+\\s+1\\s+0\\s+0\\s+0")
                     .doesNotContain("Only the leader knows"));

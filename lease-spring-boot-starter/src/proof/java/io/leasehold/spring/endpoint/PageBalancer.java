@@ -62,7 +62,9 @@ final class PageBalancer implements AutoCloseable {
             HttpResponse<String> response =
                     client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
             for (String name : List.of("Content-Type", "Connection")) {
-                response.headers().firstValue(name).ifPresent(value -> exchange.getResponseHeaders().set(name, value));
+                response.headers()
+                        .firstValue(name)
+                        .ifPresent(value -> exchange.getResponseHeaders().set(name, value));
             }
             String text = uri.getPath().endsWith("/lease") ? editJson.apply(response.body()) : response.body();
             byte[] body = text.getBytes(StandardCharsets.UTF_8);

@@ -30,7 +30,7 @@ final class LivePage {
     private final HttpClient client =
             HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
     private final HttpServer server;
-    /** The replica that responded last comes first. */
+    /** The replicas take turns, so that the page reaches the leader. */
     private final Deque<URI> replicas;
 
     /** Serves the page as long as this process lives. */
@@ -65,11 +65,12 @@ final class LivePage {
         }
     }
 
-    /** Returns the first successful response, or no bytes. A replica that fails moves to the end of the queue. */
+    /** Returns the first successful response, or no bytes. */
     private byte[] ask() {
         for (int i = 0; i < replicas.size(); i++) {
             HttpRequest request =
                     HttpRequest.newBuilder(replicas.getFirst()).timeout(TIMEOUT).build();
+            replicas.addLast(replicas.removeFirst());
             try {
                 HttpResponse<byte[]> response = client.send(request, BodyHandlers.ofByteArray());
                 if (response.statusCode() == OK) {
@@ -80,7 +81,6 @@ final class LivePage {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            replicas.addLast(replicas.removeFirst());
         }
         return new byte[0];
     }
