@@ -123,7 +123,11 @@ class BalancedPageTest {
 
         balancer.ports = List.of(first.port(), second.port(), third.port());
 
-        awaitSteady(page -> page.contains("host-1 leads", "host-2 leads"));
+        // The polls are counted, because Tomcat closes any connection after 100 requests.
+        for (int poll = 0; poll < 12; poll++) {
+            browser.run("return pollOnce()");
+        }
+        assertThat(browser.text()).contains("host-1 leads", "host-2 leads");
     }
 
     @Test
