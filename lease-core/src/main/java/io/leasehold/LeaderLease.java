@@ -45,7 +45,9 @@ public final class LeaderLease implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLease.class);
     private static final Duration LONGEST_REST = Duration.ofDays(365);
 
-    private final LeaseSettings settings;
+    static { LeaseMemory.ACCESSOR.register(LeaderLease.class, lease -> lease.memory); }
+
+private final LeaseSettings settings;
     private final LeaseStore leaseStore;
     private final @Nullable StateStore stateStore;
     private final LeaseMemory memory;
@@ -225,9 +227,7 @@ public final class LeaderLease implements AutoCloseable {
         if (term == null || term.epoch() != epoch) {
             return false;
         }
-        if (wait.compareTo(term.drainLimit()) < 0) {
-            term.limitDrain(wait);
-        }
+        term.capDrain(wait);
         log.info(
                 "Lease {}: epoch {} was told to step down, and waits up to {} for its work",
                 settings.name(),
@@ -257,11 +257,7 @@ public final class LeaderLease implements AutoCloseable {
         }
     }
 
-    /** Lets this process only watch the lease: it rests for good, whatever {@link #rest} is told later. Call it before the start. */
-    public void neverLead() {
-        memory.restForever(LONGEST_REST);
-        stepDown();
-    }
+    
 
     /**
      * Gives other instances a head start: this process claims a vacant lease only after one renew interval. If it

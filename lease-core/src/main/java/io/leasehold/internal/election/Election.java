@@ -362,8 +362,10 @@ public final class Election {
         Moment confirmed = term != null && term.isHeld() ? term.lastConfirmed() : null;
         LeaseRecord record = lastSeen;
         boolean leaderIsKnown = hang == null && (term != null || (memory.isReachable() && !standby.leaderIsGone()));
-        return new LeaseStatus(
-                phaseOf(term),
+        // A process that only watches isn't in the election, and needs no state.
+boolean watches = memory.onlyWatches();
+String stateFailure = watches ? null : stores.stateFailure();
+return new LeaseStatus(watches ? Phase.CLOSED : phaseOf(term),
                 candidate.holder(),
                 term != null ? term.epoch() : memory.highestEpoch(),
                 record != null && !record.released() && leaderIsKnown ? record.holder() : null,
@@ -378,7 +380,7 @@ public final class Election {
                 hang != null ? hang : memory.lastFailure(),
                 current != null && confirmed != null
                         ? current.recorder().renewals().stateFailure()
-                        : stores.stateFailure(),
+                        : stateFailure,
                 record == null ? "" : record.terms());
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.internal.election;
 
+import io.leasehold.internal.Accessor;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
@@ -10,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** What this process knows about a lease. It is kept when the lease is closed and started again. Thread-safe. */
 public final class LeaseMemory {
-    /** An offer has to be remembered through the terms of other instances whose work fails, too. */
+    /** Gets the memory of a {@code LeaderLease}. */
+public static final Accessor<LeaseMemory> ACCESSOR = new Accessor<>();
+
+/** An offer has to be remembered through the terms of other instances whose work fails, too. */
     private static final int TTLS_TO_REMEMBER_AN_OFFER = 120;
 
     private @Nullable String leaseId;
@@ -27,7 +31,7 @@ public final class LeaseMemory {
     private @Nullable Long restsUntilNs;
 
     private @Nullable Long offeredAtNs;
-    private @Nullable Duration endlessRest;
+    private boolean onlyWatches;
     private boolean othersFirst;
     private boolean usesHeadStarts;
 
@@ -88,15 +92,13 @@ public final class LeaseMemory {
         restsUntilNs = time.isZero() ? null : clock.nanoTime() + time.toNanos();
     }
 
-    /** Begins a rest that always has this time left. */
-    public synchronized void restForever(Duration remaining) {
-        endlessRest = remaining;
-    }
+    /** Keeps this process from ever claiming the lease, whatever becomes of a rest. To be called before the start. */
+public synchronized void watchOnly() { onlyWatches = true; }
+
+synchronized boolean onlyWatches() { return onlyWatches; }
 
     synchronized Duration remainingRest(LeaseClock clock) {
-        if (endlessRest != null) {
-            return endlessRest;
-        }
+        
         return restsUntilNs == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, restsUntilNs - clock.nanoTime()));
     }
 

@@ -206,7 +206,7 @@ final class Standby {
         if (yieldsUntilNs != null && clock.nanoTime() - yieldsUntilNs >= 0) {
             yieldsUntilNs = null;
         }
-        return yieldsUntilNs != null || !memory.remainingRest(clock).isZero();
+        return yieldsUntilNs != null || !memory.remainingRest(clock).isZero() || memory.onlyWatches();
     }
 
     private boolean wasRenewedByAnother(LeaseSnapshot found) {

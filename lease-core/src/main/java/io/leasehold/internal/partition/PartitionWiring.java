@@ -58,6 +58,7 @@ public final class PartitionWiring {
     private boolean wantsRecords = true;
     private boolean started;
     private volatile @Nullable Poller poller;
+    private volatile String instanceId = "";
 
     /** This instance's elections for member leases since the last start. */
     private volatile List<LeaderLease> elections = List.of();
@@ -143,6 +144,7 @@ public final class PartitionWiring {
                 store::close,
                 log);
         latest().ifPresent(next.rebalancer()::continueFrom);
+        instanceId = id;
         poller = next;
         log.info("{}: {} shares {} partitions with the other instances", name(), id, count);
         next.start();
@@ -182,6 +184,11 @@ public final class PartitionWiring {
 
     public String name() {
         return settings.name();
+    }
+
+    /** This instance's key in {@link Status#instances()}; empty before the first start. */
+    public String instanceId() {
+        return instanceId;
     }
 
     public RunningCalls calls() {

@@ -1,5 +1,6 @@
 package io.leasehold.internal.term;
 
+import java.time.temporal.ChronoUnit;
 import io.leasehold.LeaseSettings;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock;
@@ -54,6 +55,7 @@ public final class Term implements StateOwner {
     private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Duration drainLimit;
+private final AtomicReference<Duration> drainCap = new AtomicReference<>(ChronoUnit.FOREVER.getDuration());
     private volatile @Nullable RunningCalls work;
     private volatile boolean alone;
     private volatile boolean replacing;
@@ -240,13 +242,16 @@ public final class Term implements StateOwner {
     }
 
     /** Sets the limit of a stop. It is the step-down timeout at first. */
-    public void limitDrain(Duration limit) {
-        drainLimit = limit;
-    }
+    public void limitDrain(Duration limit) { drainLimit = limit; }
+
+/** Sets an operator's limit of a stop. A later shutdown doesn't lengthen it. */
+public void capDrain(Duration cap) { drainCap.accumulateAndGet(cap, Term::shorter); }
+
+private static Duration shorter(Duration first, Duration second) { return first.compareTo(second) <= 0 ? first : second; }
 
     /** For how long the lease is renewed while the work stops, counted from the surrender. */
     public Duration drainLimit() {
-        return drainLimit;
+        return shorter(drainLimit, drainCap.get());
     }
 
     /** Lets a stop that a store has forced end before its limit if these calls hang. Other work counts as healthy. */
@@ -328,7 +333,7 @@ public final class Term implements StateOwner {
 
     /** Whether the renewals have ended, even if the work is still running. See {@link #drainLimit()} and {@link #watch}. */
     public boolean drainLimitPassed() {
-        return surrenderedFor(drainLimit) || (wasForcedByAStore() && isStuck());
+        return surrenderedFor(drainLimit()) || (wasForcedByAStore() && isStuck());
     }
 
     private boolean surrenderedFor(Duration time) {

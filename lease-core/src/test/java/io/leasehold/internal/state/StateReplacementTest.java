@@ -120,6 +120,8 @@ class StateReplacementTest {
         assertThat(term.drainLimitPassed()).isFalse();
         assertThat(lease.stepDown(1, Duration.ZERO)).isTrue();
         assertThat(lease.stepDown(1, TTL)).isTrue();
+        // As a shutdown does.
+        term.limitDrain(TTL);
         assertThat(term.drainLimitPassed()).isTrue();
     }
 

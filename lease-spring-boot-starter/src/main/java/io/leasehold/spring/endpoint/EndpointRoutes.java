@@ -18,6 +18,9 @@ import org.springframework.util.function.SingletonSupplier;
  * before them. Thread-safe.
  */
 final class EndpointRoutes {
+    /** The query of the live page's polls. Their connection is closed, so that a load balancer chooses anew. */
+    static final String RECONNECT = "reconnect";
+
     private static final EndpointId LEASE = EndpointId.of(LeaseEndpoint.ID);
     private static final EndpointId STATE = EndpointId.of(LeaseStateEndpoint.ID);
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.endpoint;
 
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
@@ -35,7 +36,8 @@ final class LeaseEndpointAutoConfiguration {
             ObjectProvider<Partitions> partitioned,
             ObjectProvider<Streams> streams,
             ApplicationContext context) {
-        return new LeaseEndpoint(
+        lifecycles.forEach(lifecycle -> ManagedLease.ACCESSOR.get(lifecycle).watch());
+return new LeaseEndpoint(
                 lifecycles.stream().toList(),
                 instances.getIfAvailable(),
                 partitioned.stream().toList(),

@@ -137,7 +137,7 @@ record LeaseView(
     private static Instance instance(LeaseStatus status, boolean candidate, Instant now) {
         return new Instance(
                 status.holder(),
-                candidate ? status.role() : "none",
+                status.role(),
                 candidate,
                 status.phase() == Phase.DRAINING,
                 status.reachable(),

@@ -1,5 +1,6 @@
 package io.leasehold.spring.endpoint;
 
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.internal.stream.StreamStatus;
 import io.leasehold.spring.internal.work.ProblemGroup;
@@ -10,8 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A partitioned lease as this instance sees it: its {@link Partitions.Status}, problems, unverified renewals and
  * streams.
+ *
+ * @param holder this instance's key in {@code instances}; empty if it takes no partitions
  */
 record PartitionsView(
+        String holder,
         int total,
         int held,
         int share,
@@ -28,6 +32,7 @@ record PartitionsView(
     static PartitionsView of(Partitions partitions, List<StreamStatus> streams) {
         Partitions.Status status = partitions.status();
         return new PartitionsView(
+                PartitionWiring.of(partitions).instanceId(),
                 status.total(),
                 status.held(),
                 status.share(),

@@ -45,6 +45,10 @@ final class ServletRequestFilter implements Filter {
             chain.doFilter(request, response);
             return;
         }
+        if (EndpointRoutes.RECONNECT.equals(((HttpServletRequest) request).getQueryString())
+                && request.getProtocol().startsWith("HTTP/1")) {
+            ((HttpServletResponse) response).setHeader(HttpHeaders.CONNECTION, "close");
+        }
         try {
             byte[] body = route.hasBody() ? read(request, route.rules()) : new byte[0];
             route.checkQuery(request.getParameterMap().keySet());

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.internal.election.LeaseMemory;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseStatus;
@@ -71,6 +72,7 @@ public final class ManagedLease {
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
 
     private volatile boolean applicationStarted;
+private volatile boolean watches;
     private volatile @Nullable Lease surrendered;
     private long acquiredNs;
 
@@ -118,7 +120,15 @@ public final class ManagedLease {
         return candidate;
     }
 
-    public RunningCalls calls() {
+    /** Lets an instance that is no candidate poll the lease, so that it can name the leader. */
+public void watch() {
+if (!candidate) {
+LeaseMemory.ACCESSOR.get(lease).watchOnly();
+watches = true;
+}
+}
+
+public RunningCalls calls() {
         return group.admission().calls();
     }
 
@@ -195,10 +205,8 @@ public final class ManagedLease {
     }
 
     private synchronized void contend() {
-        if ((candidate || context.containsBean("leaseEndpoint")) && applicationStarted && state == State.STARTED) {
-            if (!candidate) {
-                lease.rest(Duration.ofDays(365));
-            }
+        if ((candidate || watches) && applicationStarted && state == State.STARTED) {
+            
             lease.start();
             state = State.CONTENDING;
         }
