@@ -45,9 +45,11 @@ public final class LeaderLease implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLease.class);
     private static final Duration LONGEST_REST = Duration.ofDays(365);
 
-    static { LeaseMemory.ACCESSOR.register(LeaderLease.class, lease -> lease.memory); }
+    static {
+        LeaseMemory.ACCESSOR.register(LeaderLease.class, lease -> lease.memory);
+    }
 
-private final LeaseSettings settings;
+    private final LeaseSettings settings;
     private final LeaseStore leaseStore;
     private final @Nullable StateStore stateStore;
     private final LeaseMemory memory;
@@ -256,8 +258,6 @@ private final LeaseSettings settings;
             stepDown();
         }
     }
-
-    
 
     /**
      * Gives other instances a head start: this process claims a vacant lease only after one renew interval. If it

@@ -1,12 +1,12 @@
 package io.leasehold.spring;
 
-import io.leasehold.spring.internal.container.WorkOperations;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseListener;
 import io.leasehold.SurrenderReason;
 import io.leasehold.spring.internal.container.LeaseFollowers;
 import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.container.WorkOperations;
 import io.leasehold.spring.internal.work.Pauses;
 import java.time.Duration;
 import java.time.Instant;

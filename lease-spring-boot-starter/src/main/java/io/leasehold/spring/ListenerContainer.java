@@ -1,17 +1,17 @@
 package io.leasehold.spring;
 
-import java.util.Set;
-import io.leasehold.spring.internal.listener.EndpointContainer;
-import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.container.ListenerGuard;
 import io.leasehold.spring.internal.container.MessageGate;
+import io.leasehold.spring.internal.listener.DependentContainer;
+import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.GuardedContainer;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.work.LeaderContext;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -325,12 +325,16 @@ public class ListenerContainer {
         }
 
         @Override
-public @Nullable String mainListener() { return container instanceof DependentContainer dependent ? dependent.mainListener() : null; }
+        public @Nullable String mainListener() {
+            return container instanceof DependentContainer dependent ? dependent.mainListener() : null;
+        }
 
-@Override
-public Set<String> outsideSources() { return container instanceof EndpointContainer endpoints ? endpoints.outsideSources() : Set.of(); }
+        @Override
+        public Set<String> outsideSources() {
+            return container instanceof EndpointContainer endpoints ? endpoints.outsideSources() : Set.of();
+        }
 
-@Override
+        @Override
         public void awaitQuiet() {
             container.awaitQuiet();
         }

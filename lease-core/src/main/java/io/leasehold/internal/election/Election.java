@@ -363,9 +363,10 @@ public final class Election {
         LeaseRecord record = lastSeen;
         boolean leaderIsKnown = hang == null && (term != null || (memory.isReachable() && !standby.leaderIsGone()));
         // A process that only watches isn't in the election, and needs no state.
-boolean watches = memory.onlyWatches();
-String stateFailure = watches ? null : stores.stateFailure();
-return new LeaseStatus(watches ? Phase.CLOSED : phaseOf(term),
+        boolean watches = memory.onlyWatches();
+        String stateFailure = watches ? null : stores.stateFailure();
+        return new LeaseStatus(
+                watches ? Phase.CLOSED : phaseOf(term),
                 candidate.holder(),
                 term != null ? term.epoch() : memory.highestEpoch(),
                 record != null && !record.released() && leaderIsKnown ? record.holder() : null,

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** What this process knows about a lease. It is kept when the lease is closed and started again. Thread-safe. */
 public final class LeaseMemory {
     /** Gets the memory of a {@code LeaderLease}. */
-public static final Accessor<LeaseMemory> ACCESSOR = new Accessor<>();
+    public static final Accessor<LeaseMemory> ACCESSOR = new Accessor<>();
 
-/** An offer has to be remembered through the terms of other instances whose work fails, too. */
+    /** An offer has to be remembered through the terms of other instances whose work fails, too. */
     private static final int TTLS_TO_REMEMBER_AN_OFFER = 120;
 
     private @Nullable String leaseId;
@@ -93,12 +93,16 @@ public static final Accessor<LeaseMemory> ACCESSOR = new Accessor<>();
     }
 
     /** Keeps this process from ever claiming the lease, whatever becomes of a rest. To be called before the start. */
-public synchronized void watchOnly() { onlyWatches = true; }
+    public synchronized void watchOnly() {
+        onlyWatches = true;
+    }
 
-synchronized boolean onlyWatches() { return onlyWatches; }
+    synchronized boolean onlyWatches() {
+        return onlyWatches;
+    }
 
     synchronized Duration remainingRest(LeaseClock clock) {
-        
+
         return restsUntilNs == null ? Duration.ZERO : Duration.ofNanos(Math.max(0, restsUntilNs - clock.nanoTime()));
     }
 

@@ -1,12 +1,12 @@
 package io.leasehold.internal.term;
 
-import java.time.temporal.ChronoUnit;
 import io.leasehold.LeaseSettings;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.RunningCalls;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -55,7 +55,7 @@ public final class Term implements StateOwner {
     private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile Duration drainLimit;
-private final AtomicReference<Duration> drainCap = new AtomicReference<>(ChronoUnit.FOREVER.getDuration());
+    private final AtomicReference<Duration> drainCap = new AtomicReference<>(ChronoUnit.FOREVER.getDuration());
     private volatile @Nullable RunningCalls work;
     private volatile boolean alone;
     private volatile boolean replacing;
@@ -242,16 +242,22 @@ private final AtomicReference<Duration> drainCap = new AtomicReference<>(ChronoU
     }
 
     /** Sets the limit of a stop. It is the step-down timeout at first. */
-    public void limitDrain(Duration limit) { drainLimit = limit; }
+    public void limitDrain(Duration limit) {
+        drainLimit = limit;
+    }
 
-/** Sets an operator's limit of a stop. A later shutdown doesn't lengthen it. */
-public void capDrain(Duration cap) { drainCap.accumulateAndGet(cap, Term::shorter); }
+    /** Sets an operator's limit of a stop. A later shutdown doesn't lengthen it. */
+    public void capDrain(Duration cap) {
+        drainCap.accumulateAndGet(cap, Term::shorter);
+    }
 
-private static Duration shorter(Duration first, Duration second) { return first.compareTo(second) <= 0 ? first : second; }
+    private static Duration shorter(Duration first, Duration second) {
+        return first.compareTo(second) <= 0 ? first : second;
+    }
 
     /** For how long the lease is renewed while the work stops, counted from the surrender. */
     public Duration drainLimit() {
-        return shorter(drainLimit, drainCap.get());
+        return shorter(drainLimit, Objects.requireNonNull(drainCap.get()));
     }
 
     /** Lets a stop that a store has forced end before its limit if these calls hang. Other work counts as healthy. */

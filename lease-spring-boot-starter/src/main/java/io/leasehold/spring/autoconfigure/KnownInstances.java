@@ -31,9 +31,11 @@ final class KnownInstances extends PartitionsLifecycle implements LeaseInstances
     }
 
     @Override
-boolean hasWork() { return false; }
+    boolean hasWork() {
+        return false;
+    }
 
-/** With a single lease, the partitions do no work, so the shutdown doesn't wait for them. */
+    /** With a single lease, the partitions do no work, so the shutdown doesn't wait for them. */
     @Override
     public int getPhase() {
         return leases.size() == 1 ? LeaderLifecycle.PHASE : super.getPhase();

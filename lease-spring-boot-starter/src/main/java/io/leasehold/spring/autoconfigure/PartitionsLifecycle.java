@@ -21,14 +21,14 @@ class PartitionsLifecycle implements SmartLifecycle, ApplicationListener<Applica
     final ShutdownRenewals renewals;
     private final LeaseRuntime runtime;
     private final boolean candidate;
-private final boolean startsPaused;
+    private final boolean startsPaused;
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
     private volatile boolean running;
 
     PartitionsLifecycle(Partitions partitions, ApplicationContext context) {
         this.partitions = partitions;
         this.candidate = Candidacy.isCandidate(context);
-this.startsPaused = Candidacy.startsPaused(context);
+        this.startsPaused = Candidacy.startsPaused(context);
         this.runtime = LeaseRuntime.of(context);
         this.renewals = new ShutdownRenewals(
                 context,
@@ -38,9 +38,11 @@ this.startsPaused = Candidacy.startsPaused(context);
     }
 
     /** Whether the application works on the partitions. */
-boolean hasWork() { return true; }
+    boolean hasWork() {
+        return true;
+    }
 
-@Override
+    @Override
     public void start() {
         if (!closed.isDone()) {
             // The previous stop has outlasted the phase's timeout. Without renewals, it returns within a ttl.
@@ -48,8 +50,11 @@ boolean hasWork() { return true; }
             closed.join();
         }
         if (startsPaused && hasWork()) {
-LOG.warn("Lease {}: partitions can't be resumed, so this instance takes none until it is restarted without" + " lease.start-paused", partitions.name());
-} else if (candidate) {
+            LOG.warn(
+                    "Lease {}: partitions can't be resumed, so this instance takes none until it is restarted without"
+                            + " lease.start-paused",
+                    partitions.name());
+        } else if (candidate) {
             partitions.start();
         }
         running = true;

@@ -1,11 +1,11 @@
 package io.leasehold.spring.endpoint;
 
-import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.stream.Streams;
 import org.springframework.beans.factory.ObjectProvider;
@@ -37,7 +37,7 @@ final class LeaseEndpointAutoConfiguration {
             ObjectProvider<Streams> streams,
             ApplicationContext context) {
         lifecycles.forEach(lifecycle -> ManagedLease.ACCESSOR.get(lifecycle).watch());
-return new LeaseEndpoint(
+        return new LeaseEndpoint(
                 lifecycles.stream().toList(),
                 instances.getIfAvailable(),
                 partitioned.stream().toList(),

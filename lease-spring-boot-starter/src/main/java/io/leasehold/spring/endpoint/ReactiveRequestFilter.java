@@ -38,11 +38,13 @@ final class ReactiveRequestFilter implements WebFilter {
         if (route == null) {
             return chain.filter(exchange);
         }
-        
+
         // HTTP/2 forbids the header Connection. WebFlux hides the protocol, but only HTTP/1 requires a Host.
         if (request.getHeaders().getFirst(HttpHeaders.HOST) != null) {
             closeOnConflict(exchange.getResponse());
-if (EndpointRoutes.RECONNECT.equals(request.getURI().getRawQuery())) { exchange.getResponse().getHeaders().set(HttpHeaders.CONNECTION, "close"); }
+            if (EndpointRoutes.RECONNECT.equals(request.getURI().getRawQuery())) {
+                exchange.getResponse().getHeaders().set(HttpHeaders.CONNECTION, "close");
+            }
         }
         Mono<byte[]> body = route.hasBody() ? read(request, route.rules()) : Mono.empty();
         return body.defaultIfEmpty(new byte[0])

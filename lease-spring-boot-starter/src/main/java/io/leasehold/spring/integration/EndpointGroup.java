@@ -1,6 +1,5 @@
 package io.leasehold.spring.integration;
 
-import java.util.Set;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.Acknowledgements;
@@ -15,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +39,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
     private final boolean matchesWildcard;
     private final Map<AbstractEndpoint, InboundEndpoint> sources = new ConcurrentHashMap<>();
     private final Set<String> outsideSources = ConcurrentHashMap.newKeySet();
-private volatile List<AbstractEndpoint> endpoints = List.of();
+    private volatile List<AbstractEndpoint> endpoints = List.of();
     private volatile boolean followed;
     private volatile boolean stopping;
     private volatile boolean stoppedConsumers;
@@ -57,10 +57,12 @@ private volatile List<AbstractEndpoint> endpoints = List.of();
     }
 
     /** {@link FlowWarnings} fills the set. */
-@Override
-public final Set<String> outsideSources() { return outsideSources; }
+    @Override
+    public final Set<String> outsideSources() {
+        return outsideSources;
+    }
 
-final void setEndpoints(Collection<AbstractEndpoint> current) {
+    final void setEndpoints(Collection<AbstractEndpoint> current) {
         endpoints = current.stream()
                 .sorted(Comparator.comparingInt(Phased::getPhase))
                 .toList();

@@ -67,8 +67,8 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
                                         + " them, and can't return them to the source. Use a DirectChannel"));
             } else if (endpoint instanceof EventDrivenConsumer consumer) {
                 List<String> sources = graph.sourcesOf(consumer.getInputChannel());
-group.outsideSources().addAll(sources);
-sources.stream()
+                group.outsideSources().addAll(sources);
+                sources.stream()
                         .filter(source -> !following.contains(source))
                         .forEach(source -> warnings.add(
                                 "Its source '" + source + "' doesn't follow it, so a standby receives messages"
@@ -77,8 +77,8 @@ sources.stream()
             }
         }
         group.endpoints().forEach(own -> group.outsideSources().remove(String.valueOf(own.getBeanName())));
-group.outsideSources().remove(group.name());
-warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
+        group.outsideSources().remove(group.name());
+        warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
     }
 
     private static boolean changesThread(MessageChannel channel) {

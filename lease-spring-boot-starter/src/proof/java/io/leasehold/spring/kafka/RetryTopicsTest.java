@@ -109,19 +109,19 @@ class RetryTopicsTest {
     }
 
     @Test
-void theyArePausedWithTheirListener() {
-ApplicationContext context = start(Annotated.class);
-assertThat(followers(context, "shop")).hasSize(3);
-LeaderLifecycle lifecycle = context.getBean(LeaderLifecycle.class);
+    void theyArePausedWithTheirListener() {
+        ApplicationContext context = start(Annotated.class);
+        assertThat(followers(context, "shop")).hasSize(3);
+        LeaderLifecycle lifecycle = context.getBean(LeaderLifecycle.class);
 
-await().until(() -> lifecycle.pause("orders"));
-assertThat(running(context)).isEmpty();
+        await().until(() -> lifecycle.pause("orders"));
+        assertThat(running(context)).isEmpty();
 
-lifecycle.resume("orders");
-await().until(() -> running(context).count() == 3);
-}
+        lifecycle.resume("orders");
+        await().until(() -> running(context).count() == 3);
+    }
 
-@Test
+    @Test
     void aNamedRetryContainerTakesNoOtherAlong() {
         assertThat(followers(start(Configured.class, "lease.listeners=orders-retry-0"), "shop"))
                 .containsExactly("orders-retry-0");

@@ -1,10 +1,10 @@
 package io.leasehold.spring.metrics;
 
-import static org.awaitility.Awaitility.await;
-import io.leasehold.spring.LeaderLifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.metrics.Site.Export;
 import io.leasehold.spring.metrics.Site.Feed;
 import io.leasehold.spring.metrics.Site.Queue;
@@ -342,41 +342,40 @@ class IncidentsTest extends RecordedTest {
     }
 
     @Test
-@Fires("LeaseWorkPaused")
-void aPauseIsForgotten() throws Exception {
-Target leader = start(1, site.inMemory(Report.class)).get(0);
-incident();
-leader.context.getBean(LeaderLifecycle.class).pause("site.Report.send");
-recorder.run(minutes(121));
-recorder.recording.extend(minutes(27));
-verify();
-}
+    @Fires("LeaseWorkPaused")
+    void aPauseIsForgotten() throws Exception {
+        Target leader = start(1, site.inMemory(Report.class)).get(0);
+        incident();
+        leader.context.getBean(LeaderLifecycle.class).pause("site.Report.send");
+        recorder.run(minutes(121));
+        recorder.recording.extend(minutes(27));
+        verify();
+    }
 
-@Test
-void failingWorkIsPausedAndRepaired() throws Exception {
-Target leader = start(1, site.inMemory(Report.class, Feed.class, Queue.class)).get(0);
-LeaderLifecycle lifecycle = leader.context.getBean(LeaderLifecycle.class);
-incident();
-site.failingRuns.set(Integer.MAX_VALUE);
-site.source = Source.BAD_EVENT;
-for (int minute = 0; minute < 5; minute++) {
-leader.context.getBean(Queue.class).deliver(true);
-recorder.run(minutes(1));
-}
-await().until(() -> lifecycle.pause(LeaderLifecycle.ALL_WORK));
-recorder.run(LIMIT);
+    @Test
+    void failingWorkIsPausedAndRepaired() throws Exception {
+        Target leader =
+                start(1, site.inMemory(Report.class, Feed.class, Queue.class)).get(0);
+        LeaderLifecycle lifecycle = leader.context.getBean(LeaderLifecycle.class);
+        incident();
+        site.failingRuns.set(Integer.MAX_VALUE);
+        site.source = Source.BAD_EVENT;
+        for (int minute = 0; minute < 5; minute++) {
+            leader.context.getBean(Queue.class).deliver(true);
+            recorder.run(minutes(1));
+        }
+        await().until(() -> lifecycle.pause(LeaderLifecycle.ALL_WORK));
+        recorder.run(LIMIT);
 
+        site.failingRuns.set(0);
+        site.source = otherSite.source;
+        lifecycle.resume(LeaderLifecycle.ALL_WORK);
+        recorder.run(LIMIT);
 
+        verify();
+    }
 
-site.failingRuns.set(0);
-site.source = otherSite.source;
-lifecycle.resume(LeaderLifecycle.ALL_WORK);
-recorder.run(LIMIT);
-
-verify();
-}
-
-private void startStaging() {
+    private void startStaging() {
         recorder.start("staging", "test", otherSite.inMemory());
     }
 }

@@ -1,10 +1,10 @@
 package io.leasehold.spring.simulation;
 
-import static io.leasehold.spring.simulation.Choice.PAUSE;
 import static io.leasehold.spring.simulation.Choice.*;
 import static io.leasehold.spring.simulation.Choice.BYSTANDERS;
 import static io.leasehold.spring.simulation.Choice.CALLS_BY_HAND;
 import static io.leasehold.spring.simulation.Choice.DRAINING_OUTAGE;
+import static io.leasehold.spring.simulation.Choice.PAUSE;
 
 import io.leasehold.mutants.MutantSource.Edit;
 import java.util.List;
@@ -223,9 +223,22 @@ enum Mutant {
                     "internal/partition/work/OwnedPartition",
                     "turns.run(id, () -> runAction(action));",
                     "runAction(action);")),
-    THE_NEXT_LEADER_FORGETS_A_PAUSE("Safety", 1, Platform.H2, List.of(STREAM, PAUSE, STEP_DOWN), starter("work/Pauses", "synchronized void beginTerm(Lease term) { latest = read(term);", "synchronized void beginTerm(Lease term) { latest = new Snapshot(term, Map.of(), new CompletableFuture<>());")),
-A_RESUME_DOES_NOT_CATCH_UP("Progress", 1, Platform.H2, List.of(CRON_CATCH_UP, PAUSE), starter("work/Pauses", "before.changed.complete(null);", "")),
-A_RESTART_PAUSES_THE_EXECUTORS_FIRST(
+    THE_NEXT_LEADER_FORGETS_A_PAUSE(
+            "Safety",
+            1,
+            Platform.H2,
+            List.of(STREAM, PAUSE, STEP_DOWN),
+            starter(
+                    "work/Pauses",
+                    "synchronized void beginTerm(Lease term) { latest = read(term);",
+                    "synchronized void beginTerm(Lease term) { latest = new Snapshot(term, Map.of(), new CompletableFuture<>());")),
+    A_RESUME_DOES_NOT_CATCH_UP(
+            "Progress",
+            1,
+            Platform.H2,
+            List.of(CRON_CATCH_UP, PAUSE),
+            starter("work/Pauses", "before.changed.complete(null);", "")),
+    A_RESTART_PAUSES_THE_EXECUTORS_FIRST(
             "Safety",
             1,
             Platform.H2,

@@ -1,7 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -21,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -63,8 +63,9 @@ class CandidateTest {
     }
 
     @ParameterizedTest
-@ValueSource(strings = {"lease.candidate=false", "lease.start-paused=true"})
-@Tag("slow") void anInstanceThatIsNoCandidateTakesNoPartitions(String property, CapturedOutput log) {
+    @ValueSource(strings = {"lease.candidate=false", "lease.start-paused=true"})
+    @Tag("slow")
+    void anInstanceThatIsNoCandidateTakesNoPartitions(String property, CapturedOutput log) {
         String url = PartitionedApplication.newDatabase();
         try (PartitionedApplication web = PartitionedApplication.start(url, new Work(), property);
                 PartitionedApplication worker = PartitionedApplication.start(url, new Work())) {

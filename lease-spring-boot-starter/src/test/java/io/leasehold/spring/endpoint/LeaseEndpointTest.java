@@ -232,11 +232,11 @@ class LeaseEndpointTest {
             assertThat(post(watcher, "/lease/orders", "{\"rest\":\"1ms\"}").statusCode())
                     .isEqualTo(200);
             watcher.lease().rest(Duration.ZERO);
-watcher.clock().advance(Duration.ofDays(400));
+            watcher.clock().advance(Duration.ofDays(400));
             try (Application candidate = leading()) {
                 assertThat(candidate.lease().requireEpoch()).isOne();
-watcher.clock().advanceUntil(() -> watcher.lease().status().epoch() == 1);
-assertThat(watcher.lease().status().role()).isEqualTo("none");
+                watcher.clock().advanceUntil(() -> watcher.lease().status().epoch() == 1);
+                assertThat(watcher.lease().status().role()).isEqualTo("none");
             }
         }
     }

@@ -148,14 +148,19 @@ class MonitoringFilesTest {
         assertThat(alerts("annotations"))
                 .allSatisfy(annotations -> assertThat(annotations)
                         .asInstanceOf(InstanceOfAssertFactories.MAP)
-                        .containsOnlyKeys("summary", "look_at", "action", "runbook")); }
+                        .containsOnlyKeys("summary", "look_at", "action", "runbook"));
+    }
 
-/** {@code LinksTest} checks the manual's links. */
-@Test
-void everyAlertNamesTheSameTaskAsTheManual() throws IOException {
-Map<String, ?> rows = Manual.page("monitoring.md").table("## Alerts");
-assertThat(alerts("alert")).zipSatisfy(alerts("runbook"), (alert, task) -> assertThat(String.valueOf(rows.get(alert.toString()))).contains("(" + task + ")"));
-}
+    /** {@code LinksTest} checks the manual's links. */
+    @Test
+    void everyAlertNamesTheSameTaskAsTheManual() throws IOException {
+        Map<String, ?> rows = Manual.page("monitoring.md").table("## Alerts");
+        assertThat(alerts("alert"))
+                .zipSatisfy(
+                        alerts("runbook"),
+                        (alert, task) -> assertThat(String.valueOf(rows.get(alert.toString())))
+                                .contains("(" + task + ")"));
+    }
 
     private static List<Object> alerts(String key) throws IOException {
         Path file = MonitoringFiles.ALERTS;

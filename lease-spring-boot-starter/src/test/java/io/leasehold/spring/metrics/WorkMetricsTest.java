@@ -105,8 +105,8 @@ class WorkMetricsTest {
         assertThat(registry.scrape().lines().filter(line -> !line.startsWith("#")))
                 .containsExactlyInAnyOrder(
                         "lease_paused_seconds{name=\"jobs\",work=\"job.run\"} 0.0",
-"lease_paused_seconds{name=\"jobs\",work=\"fakeStream\"} 0.0",
-"lease_job_last_run_seconds{name=\"jobs\",task=\"job.run\"} NaN",
+                        "lease_paused_seconds{name=\"jobs\",work=\"fakeStream\"} 0.0",
+                        "lease_job_last_run_seconds{name=\"jobs\",task=\"job.run\"} NaN",
                         "lease_job_last_failed{name=\"jobs\",task=\"job.run\"} NaN",
                         "lease_job_next_run_seconds{name=\"jobs\",task=\"job.run\"} " + seconds("02 02:00"),
                         "lease_job_overdue_seconds{name=\"jobs\",task=\"job.run\"} NaN",

@@ -14,7 +14,6 @@ import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

@@ -22,7 +22,7 @@ record BystanderLimits(History history, Outcomes outcomes, Operator operator) im
         return IntStream.rangeClosed(time - Checker.MAX_VACANCY + Checker.MAX_OFFER, time)
                         .anyMatch(outcomes::beginsExpiry)
                 || operator.mayBePaused(Work.BYSTANDERS, time, time)
-|| (!history.isLed(Work.BYSTANDERS, time) && outcomes.drains(Work.MAIN, time));
+                || (!history.isLed(Work.BYSTANDERS, time) && outcomes.drains(Work.MAIN, time));
     }
 
     @Override

@@ -60,7 +60,8 @@ final class Checker {
         }
         checkOffers();
         if (scenario.has(Choice.BYSTANDERS)) {
-            history.violations.addAll(world.bystanders.violations(new BystanderLimits(history, outcomes, world.operator)));
+            history.violations.addAll(
+                    world.bystanders.violations(new BystanderLimits(history, outcomes, world.operator)));
         }
         require(
                 !history.isReported("hasn't finished", 0, history.now)
@@ -71,8 +72,11 @@ final class Checker {
     }
 
     private void checkAttempt(Attempt attempt) {
-        require(!world.operator.breaksPause(attempt) || outcomes.mayOutliveItsTerm(attempt.begun, attempt.ended), "Safety: %s has run during a pause", attempt);
-boolean partial = outcomes.has(attempt, "begin") && !outcomes.isComplete(attempt);
+        require(
+                !world.operator.breaksPause(attempt) || outcomes.mayOutliveItsTerm(attempt.begun, attempt.ended),
+                "Safety: %s has run during a pause",
+                attempt);
+        boolean partial = outcomes.has(attempt, "begin") && !outcomes.isComplete(attempt);
         require(
                 guarantee == Guarantee.NONE || !partial || (attempt.threwChecked && !attempt.cutOff),
                 "Safety: a part of %s has committed",
@@ -173,7 +177,11 @@ boolean partial = outcomes.has(attempt, "begin") && !outcomes.isComplete(attempt
         if (work.isCron() && !work.catchesUp()) {
             for (int time = Work.JOB_PERIOD; time < history.now; time += Work.JOB_PERIOD) {
                 boolean led = history.isLed(work, time - 1) && history.isLed(work, time);
-                require(!led || world.operator.mayBePaused(work, time, time) || isRunning(attempts, time), "Progress: %s hasn't run at %d", work, time);
+                require(
+                        !led || world.operator.mayBePaused(work, time, time) || isRunning(attempts, time),
+                        "Progress: %s hasn't run at %d",
+                        work,
+                        time);
             }
         } else {
             List<Attempt> runs = attempts.stream()
@@ -182,9 +190,13 @@ boolean partial = outcomes.has(attempt, "begin") && !outcomes.isComplete(attempt
             checkIdle(
                     work,
                     attempts,
-                    time -> nextRun(work, runs, time) <= time && !outcomes.hasFailedToBegin(work, time) && (work.catchesUp() || !world.operator.mayBePaused(work, time - Work.JOB_PERIOD, time)));
+                    time -> nextRun(work, runs, time) <= time
+                            && !outcomes.hasFailedToBegin(work, time)
+                            && (work.catchesUp() || !world.operator.mayBePaused(work, time - Work.JOB_PERIOD, time)));
         }
-        List<Attempt> complete = attempts.stream().filter(run -> run.unit >= 0 && outcomes.isComplete(run)).toList();
+        List<Attempt> complete = attempts.stream()
+                .filter(run -> run.unit >= 0 && outcomes.isComplete(run))
+                .toList();
         for (int i = 0; i < complete.size(); i++) {
             checkNoneSkipped(i == 0 ? 0 : complete.get(i - 1).unit, complete.get(i), attempts);
             if (i > 0) {
@@ -220,7 +232,9 @@ boolean partial = outcomes.has(attempt, "begin") && !outcomes.isComplete(attempt
     private void checkNoneAdded(Attempt before, Attempt next) {
         boolean mayBeEarly = !next.work.catchesUp()
                 && (next.begun <= next.instance.started + 1
-                        || outcomes.mayFail(before) || world.operator.hasRequested(before) || world.operator.hasRequested(next)
+                        || outcomes.mayFail(before)
+                        || world.operator.hasRequested(before)
+                        || world.operator.hasRequested(next)
                         || outcomes.isSevere(before.unit, next.begun));
         require(
                 mayBeEarly || next.unit == before.unit || Math.abs(next.unit - before.unit) >= Work.JOB_PERIOD,
@@ -232,7 +246,12 @@ boolean partial = outcomes.has(attempt, "begin") && !outcomes.isComplete(attempt
     private void checkIdle(Work work, List<Attempt> attempts, IntPredicate isDue) {
         int idle = 0;
         for (int time = 0; time < history.now; time++) {
-            idle = history.isLed(work, time) && !isRunning(attempts, time) && isDue.test(time) && !world.operator.mayBePaused(work, time, time) ? idle + 1 : 0;
+            idle = history.isLed(work, time)
+                            && !isRunning(attempts, time)
+                            && isDue.test(time)
+                            && !world.operator.mayBePaused(work, time, time)
+                    ? idle + 1
+                    : 0;
             require(
                     idle != MAX_IDLE + 1,
                     "Progress: at %d, %s has been due for %d s under a healthy leader",

@@ -52,10 +52,10 @@ enum Choice {
     LEADER_LOSES_SOURCE(Kind.EVENT),
     /** It lasts past the drain point, and ends before the deadline. */
     DRAINING_OUTAGE(Kind.EVENT),
-/** An operator pauses one piece of work, or all work of its lease, and resumes it later. */
-PAUSE(Kind.EVENT),
-/** An operator asks for a run of a job, and repeats the request until it has completed. */
-RUN(Kind.EVENT),
+    /** An operator pauses one piece of work, or all work of its lease, and resumes it later. */
+    PAUSE(Kind.EVENT),
+    /** An operator asks for a run of a job, and repeats the request until it has completed. */
+    RUN(Kind.EVENT),
 
     BYSTANDERS(Kind.ALWAYS);
 

@@ -295,10 +295,13 @@ final class Instance {
                 .calls();
     }
 
-    LeaderLease lease(String leaseName) { return lifecycle(leaseName).lease(); }
+    LeaderLease lease(String leaseName) {
+        return lifecycle(leaseName).lease();
+    }
 
-LeaderLifecycle lifecycle(String leaseName) {
-return lifecycles.stream().filter(each -> each.lease().settings().name().equals(leaseName))
+    LeaderLifecycle lifecycle(String leaseName) {
+        return lifecycles.stream()
+                .filter(each -> each.lease().settings().name().equals(leaseName))
                 .findFirst()
                 .orElseThrow();
     }

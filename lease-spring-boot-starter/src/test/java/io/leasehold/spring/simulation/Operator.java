@@ -1,15 +1,15 @@
 package io.leasehold.spring.simulation;
 
+import io.leasehold.spring.JobRun;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.container.ManagedLease;
-import java.util.List;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.time.Duration;
-import java.util.function.Predicate;
+import java.util.List;
 import java.util.Set;
-import io.leasehold.spring.LeaderLifecycle;
 import java.util.concurrent.ConcurrentHashMap;
-import io.leasehold.spring.JobRun;
+import java.util.function.Predicate;
 
 /** The person on call. Sends each command to the leader once a second until it has succeeded, whatever else happens. */
 final class Operator {
@@ -126,6 +126,9 @@ final class Operator {
 
     /** Whether it ran after the leader had confirmed the pause, and before the first request to resume. */
     boolean breaksPause(History.Attempt attempt) {
-        return paused.test(attempt.work) && !hasRequested(attempt) && attempt.ended > quietFrom && attempt.begun < quietFrom + PAUSE;
+        return paused.test(attempt.work)
+                && !hasRequested(attempt)
+                && attempt.ended > quietFrom
+                && attempt.begun < quietFrom + PAUSE;
     }
 }

@@ -86,7 +86,8 @@ final class Outcomes {
     boolean hasFailedToBegin(Work job, int time) {
         return !job.catchesUp()
                 && history.faults.stream()
-                        .filter(fault -> fault.event() == Choice.SHORT_OUTAGE || fault.event() == Choice.DRAINING_OUTAGE)
+                        .filter(fault ->
+                                fault.event() == Choice.SHORT_OUTAGE || fault.event() == Choice.DRAINING_OUTAGE)
                         .anyMatch(fault -> fault.from() <= time
                                 && time <= fault.to() + Work.JOB_PERIOD
                                 && history.isReported("METER the job " + job + ".run", fault.from(), fault.to()));

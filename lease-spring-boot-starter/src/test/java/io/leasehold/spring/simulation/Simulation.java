@@ -1,7 +1,5 @@
 package io.leasehold.spring.simulation;
 
-import java.util.function.Predicate;
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,10 +14,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -96,8 +96,10 @@ final class Simulation {
             strike(event, target);
         }
         passUntil(agenda::isEmpty, PATIENCE);
-        if (!passUntil(world.operator::isDone, PATIENCE)) { history.violation("Progress: a command of the operator never succeeds"); }
-pass(Work.JOB_PERIOD + 30);
+        if (!passUntil(world.operator::isDone, PATIENCE)) {
+            history.violation("Progress: a command of the operator never succeeds");
+        }
+        pass(Work.JOB_PERIOD + 30);
         world.lastArrival = history.now;
         passUntil(
                 () -> works.stream()
@@ -147,14 +149,14 @@ pass(Work.JOB_PERIOD + 30);
             }
             case LEADER_LOSES_SOURCE -> cutOffFromSource();
             case HANG -> hang(target);
-case PAUSE -> {
-choose(target, work -> work.partition() < 0).ifPresent(work -> world.operator.pause(work, everywhere));
-yield 0;
-}
-case RUN -> {
-choose(target, Work::isJob).ifPresent(world.operator::run);
-yield 0;
-}
+            case PAUSE -> {
+                choose(target, work -> work.partition() < 0).ifPresent(work -> world.operator.pause(work, everywhere));
+                yield 0;
+            }
+            case RUN -> {
+                choose(target, Work::isJob).ifPresent(world.operator::run);
+                yield 0;
+            }
             default -> setTrap(event, target, everywhere ? null : leader);
         };
         settle();
@@ -162,10 +164,10 @@ yield 0;
     }
 
     private Optional<Work> choose(Work preferred, Predicate<Work> suits) {
-return Stream.concat(Stream.of(preferred), works.stream()).filter(suits).findFirst();
-}
+        return Stream.concat(Stream.of(preferred), works.stream()).filter(suits).findFirst();
+    }
 
-/** Hits the leader of a feed, if there is one. */
+    /** Hits the leader of a feed, if there is one. */
     private int cutOffFromSource() {
         Work feed = works.stream().filter(Work::hasSource).findFirst().orElse(works.get(0));
         Instance leader = Collections.max(live(), Comparator.comparing(each -> each.epochFor(feed)));
@@ -254,8 +256,10 @@ return Stream.concat(Stream.of(preferred), works.stream()).filter(suits).findFir
         for (int i = 0; i < limit && !condition.getAsBoolean(); i++) {
             tick(1);
             noteLeaders();
-if (world.operator.act(live())) { settle(); }
-}
+            if (world.operator.act(live())) {
+                settle();
+            }
+        }
         return condition.getAsBoolean();
     }
 

@@ -22,7 +22,7 @@ final class World {
     final Platform.Storage database;
     final History history;
     final Bystanders bystanders;
-final Operator operator;
+    final Operator operator;
     final List<Trap> traps = new CopyOnWriteArrayList<>();
     volatile boolean sourceDown;
 
@@ -41,7 +41,7 @@ final Operator operator;
         this.scenario = scenario;
         this.database = database;
         this.history = history;
-this.operator = new Operator(history);
+        this.operator = new Operator(history);
         this.bystanders = new Bystanders(() -> Instance.START.plusSeconds(history.now));
     }
 

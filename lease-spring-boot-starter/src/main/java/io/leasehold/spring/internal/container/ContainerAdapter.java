@@ -1,11 +1,11 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.listener.EndpointContainer;
-import java.util.Set;
-import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.internal.Accessor;
+import io.leasehold.spring.internal.listener.DependentContainer;
+import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.work.MessageCounts;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
@@ -45,12 +45,13 @@ public interface ContainerAdapter {
     String handlerFailure();
 
     /** See {@link DependentContainer}. Null for other containers. */
-@Nullable String mainListener();
+    @Nullable
+    String mainListener();
 
-/** See {@link EndpointContainer}. Empty for other containers. */
-Set<String> outsideSources();
+    /** See {@link EndpointContainer}. Empty for other containers. */
+    Set<String> outsideSources();
 
-void start();
+    void start();
 
     void stop(Runnable whenStopped);
 

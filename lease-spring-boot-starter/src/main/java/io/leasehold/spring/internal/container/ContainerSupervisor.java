@@ -1,6 +1,5 @@
 package io.leasehold.spring.internal.container;
 
-import java.util.function.Predicate;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.internal.LeaseClock;
@@ -8,9 +7,9 @@ import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.work.FailureStreak.Kind;
-import io.leasehold.spring.internal.work.Pauses;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,10 +1,10 @@
 package io.leasehold.spring.internal.container;
 
-import java.util.Set;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.stream.StreamLifecycle;
 import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.work.MessageCounts;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -46,11 +46,15 @@ final class ManagedContainer {
         return container.lifecycle() == other.lifecycle();
     }
 
-    boolean dependsOn(String listener) { return listener.equals(container.mainListener()); }
+    boolean dependsOn(String listener) {
+        return listener.equals(container.mainListener());
+    }
 
-Set<String> outsideSources() { return container.outsideSources(); }
+    Set<String> outsideSources() {
+        return container.outsideSources();
+    }
 
-void holdBack() {
+    void holdBack() {
         container.holdBack();
     }
 

@@ -1,12 +1,12 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.internal.election.LeaseMemory;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseStatus;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.Accessor;
 import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.election.LeaseMemory;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
@@ -72,7 +72,7 @@ public final class ManagedLease {
     private volatile CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
 
     private volatile boolean applicationStarted;
-private volatile boolean watches;
+    private volatile boolean watches;
     private volatile @Nullable Lease surrendered;
     private long acquiredNs;
 
@@ -121,14 +121,14 @@ private volatile boolean watches;
     }
 
     /** Lets an instance that is no candidate poll the lease, so that it can name the leader. */
-public void watch() {
-if (!candidate) {
-LeaseMemory.ACCESSOR.get(lease).watchOnly();
-watches = true;
-}
-}
+    public void watch() {
+        if (!candidate) {
+            LeaseMemory.ACCESSOR.get(lease).watchOnly();
+            watches = true;
+        }
+    }
 
-public RunningCalls calls() {
+    public RunningCalls calls() {
         return group.admission().calls();
     }
 
@@ -206,7 +206,7 @@ public RunningCalls calls() {
 
     private synchronized void contend() {
         if ((candidate || watches) && applicationStarted && state == State.STARTED) {
-            
+
             lease.start();
             state = State.CONTENDING;
         }

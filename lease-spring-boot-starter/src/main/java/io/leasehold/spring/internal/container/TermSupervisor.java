@@ -1,12 +1,12 @@
 package io.leasehold.spring.internal.container;
 
-import io.leasehold.spring.internal.work.Pauses;
 import io.leasehold.Lease;
 import io.leasehold.internal.term.Term;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.work.FailureStreak;
+import io.leasehold.spring.internal.work.Pauses;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -76,14 +76,18 @@ final class TermSupervisor {
     }
 
     /** A container that consumes the messages of others stops after them, or their last messages would fail. */
-private boolean mustPause(ManagedContainer container) {
-Pauses pauses = group.admission().pauses();
-return pauses.includes(container.name())
-&& (container.outsideSources().isEmpty() || !container.isRunning()
-|| group.containers().stream().filter(other -> pauses.includes(other.name()) && other.outsideSources().isEmpty()).allMatch(ManagedContainer::isQuiet));
-}
+    private boolean mustPause(ManagedContainer container) {
+        Pauses pauses = group.admission().pauses();
+        return pauses.includes(container.name())
+                && (container.outsideSources().isEmpty()
+                        || !container.isRunning()
+                        || group.containers().stream()
+                                .filter(other -> pauses.includes(other.name())
+                                        && other.outsideSources().isEmpty())
+                                .allMatch(ManagedContainer::isQuiet));
+    }
 
-/** True for a container that isn't supervised yet. */
+    /** True for a container that isn't supervised yet. */
     boolean matches(ManagedContainer container, Predicate<ContainerSupervisor> condition) {
         ContainerSupervisor supervisor = supervisors.get(container.name());
         return supervisor == null || condition.test(supervisor);

@@ -79,25 +79,29 @@ public final class WorkOperations {
         if (!known.contains(name)) {
             throw unknown("job, stream or listener", name, known);
         }
-        if (paused) { requireOwnSources(name); }
-Set<String> affected = new TreeSet<>(Set.of(name));
+        if (paused) {
+            requireOwnSources(name);
+        }
+        Set<String> affected = new TreeSet<>(Set.of(name));
         jobs.names().stream().filter(job -> job.startsWith(name + "#")).forEach(affected::add);
         group.containers().stream().filter(each -> each.dependsOn(name)).forEach(each -> affected.add(each.name()));
-pauses.set(term, affected, paused);
+        pauses.set(term, affected, paused);
         LOG.info("{}: an operator has {} {}", term, paused ? "paused" : "resumed", affected);
         group.followPauses();
         return affected;
     }
 
     private void requireOwnSources(String name) {
-for (ManagedContainer container : group.containers()) {
-if (container.name().equals(name) && !container.outsideSources().isEmpty()) {
-throw new IllegalStateException("The listener " + name + " consumes the messages of " + container.outsideSources() + ", which would fail during its pause. Pause these sources instead");
-}
-}
-}
+        for (ManagedContainer container : group.containers()) {
+            if (container.name().equals(name) && !container.outsideSources().isEmpty()) {
+                throw new IllegalStateException(
+                        "The listener " + name + " consumes the messages of " + container.outsideSources()
+                                + ", which would fail during its pause. Pause these sources instead");
+            }
+        }
+    }
 
-private boolean isRunning(Set<String> paused) {
+    private boolean isRunning(Set<String> paused) {
         boolean all = paused.contains(Pauses.ALL);
         return group.containers().stream()
                         .anyMatch(container ->

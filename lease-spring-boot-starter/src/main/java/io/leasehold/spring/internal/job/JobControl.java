@@ -153,9 +153,9 @@ final class JobControl implements LeaseJobs.Control {
                 return new JobRun(Outcome.ALREADY_COMPLETED, requested);
             }
             if (open != null && !open.isBefore(schedule.after(record.next(), record.next()))) {
-history.missed(term, record.next(), "A later scheduled run replaces it");
-}
-run = new ScheduledRun(
+                history.missed(term, record.next(), "A later scheduled run replaces it");
+            }
+            run = new ScheduledRun(
                     history,
                     Objects.requireNonNullElse(open, until),
                     (own, in) -> term.equals(in),

@@ -1,131 +1,165 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.LeaderOnly;
-import java.util.concurrent.Executor;
-import org.springframework.scheduling.annotation.Scheduled;
+import io.leasehold.spring.internal.job.JobCluster.Work;
 import java.util.List;
-import org.springframework.scheduling.annotation.EnableAsync;
-import org.jspecify.annotations.NullMarked;
-import org.springframework.transaction.annotation.Transactional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.NullMarked;
 import org.springframework.context.annotation.Bean;
 import org.springframework.scheduling.annotation.Async;
-import static io.leasehold.spring.internal.job.JobCluster.at;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.leasehold.spring.JobRun;
-import io.leasehold.spring.JobRun.Outcome;
-import io.leasehold.spring.internal.job.JobCluster.Instance;
-import io.leasehold.spring.internal.job.JobCluster.Work;
-import java.util.NoSuchElementException;
+import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.annotation.Transactional;
 
 /** Jobs that are due at 02:00 each day, if their instance starts at midnight. */
 @NullMarked
 final class NightlyJobs {
 
-static final String NAME = "job.run";
-static final String ALL = "io.leasehold.spring.internal.job.NightlyJobs#all";
+    static final String NAME = "job.run";
+    static final String ALL = "io.leasehold.spring.internal.job.NightlyJobs#all";
 
-private NightlyJobs() {}
+    private NightlyJobs() {}
 
-static List<Class<?>> all() { return List.of(Cron.class, CaughtUpCron.class, Rate.class, CaughtUpRate.class); }
+    static List<Class<?>> all() {
+        return List.of(Cron.class, CaughtUpCron.class, Rate.class, CaughtUpRate.class);
+    }
 
-static class Cron {
-private final Work work;
+    static class Cron {
+        private final Work work;
 
-Cron(Work work) { this.work = work; }
+        Cron(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly
-@Scheduled(cron = "0 0 2 * * *")
-@Transactional
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        @Transactional
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-static class CaughtUpCron {
-private final Work work;
+    static class CaughtUpCron {
+        private final Work work;
 
-CaughtUpCron(Work work) { this.work = work; }
+        CaughtUpCron(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly(catchUp = "6h")
-@Scheduled(cron = "0 0 2 * * *")
-@Transactional
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly(catchUp = "6h")
+        @Scheduled(cron = "0 0 2 * * *")
+        @Transactional
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-static class Rate {
-private final Work work;
+    static class Rate {
+        private final Work work;
 
-Rate(Work work) { this.work = work; }
+        Rate(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly
-@Scheduled(fixedRateString = "24h", initialDelayString = "2h")
-@Transactional
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly
+        @Scheduled(fixedRateString = "24h", initialDelayString = "2h")
+        @Transactional
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-static class CaughtUpRate {
-private final Work work;
+    static class CaughtUpRate {
+        private final Work work;
 
-CaughtUpRate(Work work) { this.work = work; }
+        CaughtUpRate(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly(catchUp = "6h")
-@Scheduled(fixedRateString = "24h", initialDelayString = "2h")
-@Transactional
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly(catchUp = "6h")
+        @Scheduled(fixedRateString = "24h", initialDelayString = "2h")
+        @Transactional
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-static class Overlapping {
-private final Work work;
+    static class Overlapping {
+        private final Work work;
 
-Overlapping(Work work) { this.work = work; }
+        Overlapping(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly(allowOverlap = true)
-@Scheduled(cron = "0 0 2 * * *")
-@Transactional
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly(allowOverlap = true)
+        @Scheduled(cron = "0 0 2 * * *")
+        @Transactional
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-static class Twice {
-private final Work work;
+    static class Twice {
+        private final Work work;
 
-Twice(Work work) { this.work = work; }
+        Twice(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly
-@Scheduled(cron = "0 0 2 * * *")
-@Scheduled(cron = "0 0 3 * * *")
-@Transactional
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        @Scheduled(cron = "0 0 3 * * *")
+        @Transactional
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-static class Once {
-private final Work work;
+    static class Once {
+        private final Work work;
 
-Once(Work work) { this.work = work; }
+        Once(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly
-@Scheduled(initialDelayString = "2h")
-@Transactional
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly
+        @Scheduled(initialDelayString = "2h")
+        @Transactional
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-static class Queued {
-private final Work work;
+    static class Queued {
+        private final Work work;
 
-Queued(Work work) { this.work = work; }
+        Queued(Work work) {
+            this.work = work;
+        }
 
-@LeaderOnly(catchUp = "6h")
-@Scheduled(cron = "0 0 2 * * *")
-@Async
-public void run() throws Exception { work.run(); }
-}
+        @LeaderOnly(catchUp = "6h")
+        @Scheduled(cron = "0 0 2 * * *")
+        @Async
+        public void run() throws Exception {
+            work.run();
+        }
+    }
 
-/** Keeps the asynchronous calls until a test runs them. */
-@EnableAsync
-static class BusyExecutor {
-final List<Runnable> queue = new CopyOnWriteArrayList<>();
+    /** Keeps the asynchronous calls until a test runs them. */
+    @EnableAsync
+    static class BusyExecutor {
+        final List<Runnable> queue = new CopyOnWriteArrayList<>();
 
-@Bean
-Executor taskExecutor() { return queue::add; }
+        @Bean
+        Executor taskExecutor() {
+            return queue::add;
+        }
 
-void runAll() { while (!queue.isEmpty()) { queue.remove(0).run(); } }
-}
+        void runAll() {
+            while (!queue.isEmpty()) {
+                queue.remove(0).run();
+            }
+        }
+    }
 }
