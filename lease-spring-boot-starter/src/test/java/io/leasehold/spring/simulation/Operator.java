@@ -78,7 +78,7 @@ final class Operator {
     /** Negative for an extra run. */
     static int unitOf(Instant time) {
         int seconds = (int) Duration.between(Instance.START, time).toSeconds();
-        return time.getNano() == EXTRA_NANOS ? -seconds : seconds;
+        return time.equals(Instance.START.plusSeconds(seconds).plusNanos(EXTRA_NANOS)) ? -seconds : seconds;
     }
 
     private static String nameOf(Work work) {
