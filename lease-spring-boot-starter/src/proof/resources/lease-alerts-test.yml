@@ -296,6 +296,7 @@ tests:
               summary: 'Partition 7 of feeds has a problem on b: checkpoints_lost.'
               look_at: The instance's health, which has the cause. lease_partitions_problems counts all its problems.
               action: Fix what fails, or restart the instance if a call hangs. Restore or replace checkpoints that are lost.
+              runbook: partitions.md#when-a-partition-fails
 
   - name: A term expires after unverified renewals, all before the instance's first scrape
     interval: 1m
