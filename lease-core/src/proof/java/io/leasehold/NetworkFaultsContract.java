@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -47,9 +48,15 @@ public abstract class NetworkFaultsContract extends NetworkTermsContract {
     @Test
     void aClaimWhoseReplyIsLostIsFoundAndConfirmed() throws Exception {
         LeaseSnapshot free = proxied.leases().read();
-        proxy.cutNextReply();
         LeaseRecord record = claim("a", 1);
-        assertThat(proxied.leases().replace(free, record)).isEqualTo(WriteOutcome.CONFIRMED);
+        // A database checks the table's key first, and that reply must pass.
+        proxy.holdNextRequest(name());
+        FutureTask<WriteOutcome> told = new FutureTask<>(() -> proxied.leases().replace(free, record));
+        new Thread(told).start();
+        await().until(proxy::holdsRequests);
+        proxy.cutNextReply();
+        proxy.deliver();
+        assertThat(told.get(1, TimeUnit.MINUTES)).isEqualTo(WriteOutcome.CONFIRMED);
         assertThat(proxy.repliesLost()).isOne();
         assertThat(there()).isEqualTo(record);
     }

@@ -18,7 +18,8 @@ public final class PostgresServer {
     private static EmbeddedPostgres start() {
         ((Logger) LoggerFactory.getLogger("io.zonky.test")).setLevel(Level.WARN);
         try {
-            return builder().start();
+            // Spring Boot resets that level, and the server's errors quote data that tests search the log for.
+            return builder().setServerConfig("log_min_messages", "fatal").start();
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }

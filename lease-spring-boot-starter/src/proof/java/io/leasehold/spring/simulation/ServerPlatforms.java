@@ -1,5 +1,6 @@
 package io.leasehold.spring.simulation;
 
+import com.mongodb.MongoException;
 import com.mongodb.MongoSocketReadException;
 import com.mongodb.ServerAddress;
 import com.mongodb.client.MongoClient;
@@ -127,7 +128,14 @@ final class ServerPlatforms {
 
         @Override
         public void connect(GenericApplicationContext context, Link link) {
-            link.failWith(() -> new MongoSocketReadException("The connection is lost", new ServerAddress()));
+            link.failWith(() -> {
+                MongoException lost = new MongoSocketReadException("The connection is lost", new ServerAddress());
+                // As the driver does for a statement in a transaction.
+                if (TransactionSynchronizationManager.isActualTransactionActive()) {
+                    lost.addLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL);
+                }
+                return lost;
+            });
             MongoClient linked = link.to(MongoClient.class, client);
             MongoDatabaseFactory factory = new SimpleMongoClientDatabaseFactory(linked, name);
             MongoTemplate template = new MongoTemplate(factory);
