@@ -18,7 +18,7 @@ import org.springframework.util.function.SingletonSupplier;
  * before them. Thread-safe.
  */
 final class EndpointRoutes {
-    /** The query of the live page's polls. Their connection is closed, so that a load balancer chooses anew. */
+    /** The query of the live page's polls. Their connection is closed, so that a load balancer can choose another instance. */
     static final String RECONNECT = "reconnect";
 
     private static final EndpointId LEASE = EndpointId.of(LeaseEndpoint.ID);

@@ -118,7 +118,7 @@ final class ContainerSupervisor {
         return state == State.PAUSED;
     }
 
-    /** Whether the container should be running, which it needn't in a pause and during the first start after it. */
+    /** Whether the container should be running. False during a pause, and during the first start after it. */
     boolean isExpected() {
         return !isPaused() && !resuming;
     }

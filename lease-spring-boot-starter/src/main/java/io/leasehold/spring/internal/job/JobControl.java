@@ -79,7 +79,7 @@ final class JobControl implements LeaseJobs.Control {
         }
     }
 
-    /** A time that finds the method running is skipped, except for the first one that finds a requested run. */
+    /** Skips a call while the job is running. The first call during an operator's run is postponed instead. */
     void runWithoutCatchUp(ScheduledRun run) {
         run.onPause(end -> history.missedInPause());
         run.onOverlap(otherRun -> {
@@ -138,7 +138,7 @@ final class JobControl implements LeaseJobs.Control {
         Instant requested = Objects.requireNonNullElse(asOf, now);
         if (requested.isAfter(now.plus(MAX_CLOCK_LEAD)) || requested.isBefore(Instant.EPOCH)) {
             throw new IllegalArgumentException(
-                    "The time " + requested + " is in the future or before 1970. The leader's" + " clock shows " + now
+                    "The time " + requested + " is in the future or before 1970. The leader's clock shows " + now
                             + ". Give the current time or a past scheduled time");
         }
         Instant until = requested.isAfter(now) ? now : requested;

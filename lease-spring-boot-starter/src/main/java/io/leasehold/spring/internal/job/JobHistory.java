@@ -323,7 +323,7 @@ final class JobHistory implements LeaseJobs.History {
         }
     }
 
-    /** Reports the first time of a pause. */
+    /** Reports the first scheduled time that a pause has skipped. */
     synchronized void missedInPause() {
         if (term != null) {
             missed(term, latest().next(), "It is paused");

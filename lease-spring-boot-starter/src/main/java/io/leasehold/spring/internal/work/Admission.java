@@ -190,7 +190,7 @@ public final class Admission {
         }
     }
 
-    /** Whether a call is running or queued. It can queue another and end, or leave the queue, between two checks. */
+    /** Whether a call is running or queued. Counts the running calls twice, because a queued call can begin meanwhile. */
     public boolean hasCalls() {
         return runningCalls() > 0 || hasQueuedCalls() || calls.count() > 0;
     }
