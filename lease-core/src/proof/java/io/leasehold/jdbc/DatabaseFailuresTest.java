@@ -160,6 +160,7 @@ class DatabaseFailuresTest {
 
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8"})
+    @Tag("full")
     void aPermissionThatIsMissingIsNamed(TestDatabase database) throws Exception {
         String user = "u" + suffix.substring(0, 12);
         boolean postgres = database == TestDatabase.POSTGRESQL;
@@ -309,6 +310,7 @@ class DatabaseFailuresTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void anInterruptedCallCannotTellKeepsTheFlagAndHarmsNoLaterOne(TestDatabase database) throws Exception {
         try (LeaseStore store = open(database)) {
             LeaseRecord claimed = write(store, claim("a", 1));

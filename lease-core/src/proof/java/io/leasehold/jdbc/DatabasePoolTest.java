@@ -93,6 +93,7 @@ class DatabasePoolTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void aConnectionIsGivenBackWithTheTimeOutOfStatementsThatItHad(TestDatabase database) throws Exception {
         assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
         try (HikariDataSource pool = database.newPool(config -> config.setMaximumPoolSize(1))) {

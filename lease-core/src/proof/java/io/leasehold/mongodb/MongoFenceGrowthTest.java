@@ -130,6 +130,7 @@ class MongoFenceGrowthTest {
     }
 
     @Test
+    @Tag("full")
     void theDocumentsThatAnEarlierReleaseHasLeftAreDeletedInBatches() {
         documents.insertMany(LeakedFences.of("orders", 1, "holder of 1", 60_000));
         Transaction frozen = leader.begin(state).insert(3).fence();

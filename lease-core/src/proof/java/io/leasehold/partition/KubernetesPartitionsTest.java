@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Partitions on a real kube-apiserver, with the Role from docs/kubernetes.md for the member leases 0 to 7. */
 @Tag("servers")
+@Tag("full")
 class KubernetesPartitionsTest {
     private static final String NAMESPACE = "shop";
 

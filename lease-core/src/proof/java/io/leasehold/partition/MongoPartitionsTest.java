@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Partitions on a real replica set, with a client for each instance. */
 @Tag("servers")
+@Tag("full")
 class MongoPartitionsTest {
     private final MongoStores.Options options =
             new MongoStores.Options(MongoReplicaSet.newDatabase(), "leasehold", SharedStore.TIMEOUT);

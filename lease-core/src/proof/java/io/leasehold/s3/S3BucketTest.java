@@ -195,6 +195,7 @@ class S3BucketTest {
     }
 
     @Test
+    @Tag("full")
     void instancesThatProbeAtTheSameTimeAllPass() throws Exception {
         S3Stores.Options options = new S3Stores.Options(BUCKET, name + "/", TIMEOUT);
         List<Callable<LeaseSnapshot>> checks = new ArrayList<>();

@@ -339,6 +339,7 @@ class RollingUpgradeTest {
     /** The successor deletes the fence documents here, instead of sealing them. */
     @ParameterizedTest
     @MethodSource("releasesWithRecords")
+    @Tag("full")
     void mongoTransactionsAreFencedAmongLeakedDocuments(Release release) throws Exception {
         ReleaseProcess old = install(release, "mongodb");
         ReleaseProcess current = connect(null);

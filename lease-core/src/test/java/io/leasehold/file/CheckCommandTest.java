@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +80,7 @@ class CheckCommandTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"notes.txt", "marker.json"})
+    @Tag("slow")
     void contentsThatTheStoreRefusesFail(String name) throws Exception {
         Files.writeString(temporary.resolve(name), "{}");
         Result result = run("check", temporary.toString());

@@ -23,9 +23,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leases of one process share a connection without disturbing each other. */
+@Tag("slow")
 class ManyLeasesTest {
     private static final int LEASES = 100;
     private static final Duration LIMIT = Duration.ofSeconds(5);

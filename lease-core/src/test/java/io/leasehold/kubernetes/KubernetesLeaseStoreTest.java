@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class KubernetesLeaseStoreTest {
     private static MockApiServer api;
 
@@ -66,7 +67,6 @@ class KubernetesLeaseStoreTest {
     }
 
     @Nested
-    @Tag("slow")
     class Races extends LeaseStoreRaceContract {
         @Override
         protected LeaseStore newHandle() {

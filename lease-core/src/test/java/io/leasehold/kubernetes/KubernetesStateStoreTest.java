@@ -11,6 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
+@Tag("slow")
 class KubernetesStateStoreTest {
     private static MockApiServer api;
 
@@ -53,7 +54,6 @@ class KubernetesStateStoreTest {
     }
 
     @Nested
-    @Tag("slow")
     class Races extends StateStoreRaceContract {
         @Override
         protected StateStore newHandle() {

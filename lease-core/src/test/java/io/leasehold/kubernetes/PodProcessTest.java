@@ -17,12 +17,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a pod's status proves about the end of a process, and what only looks like it. */
+@Tag("slow")
 class PodProcessTest {
     private static final String UID = "a45f46f0-20be-45ab-ace6-b77e8e2f062c";
     private static final String RUNNING = "{\"running\":{\"startedAt\":\"2030-01-01T00:00:00Z\"}}";

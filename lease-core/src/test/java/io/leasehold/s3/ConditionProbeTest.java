@@ -16,12 +16,14 @@ import io.leasehold.store.WriteOutcome;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
 /** A server that gets conditional writes wrong is never sent a lease or a state. */
+@Tag("slow")
 class ConditionProbeTest {
     @AutoClose
     private final FakeS3 server = new FakeS3();

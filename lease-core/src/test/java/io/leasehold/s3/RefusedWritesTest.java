@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -22,6 +23,7 @@ import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 
 /** A bucket that can be read gets the writes that it demands, or fails the check with a remedy. */
 @NullMarked
+@Tag("slow")
 class RefusedWritesTest {
     @AutoClose
     private final FakeS3 server = new FakeS3();

@@ -13,12 +13,14 @@ import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What error replies, foreign objects and invalid options lead to. */
+@Tag("slow")
 class S3ErrorsTest {
     @AutoClose
     private final FakeS3 server = new FakeS3();

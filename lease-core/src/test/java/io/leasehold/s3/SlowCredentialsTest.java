@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -23,6 +24,7 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 
 /** A look-up of credentials outlasts the timeout, and ends on an interrupt as the SDK's process provider does. */
 @NullMarked
+@Tag("slow")
 class SlowCredentialsTest {
     private static final Duration TIMEOUT = Duration.ofMillis(50);
 

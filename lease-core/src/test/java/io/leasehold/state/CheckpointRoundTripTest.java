@@ -40,6 +40,7 @@ import java.util.TimeZone;
 import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +48,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Random values of the JDK's types read back equal, also in another time zone and locale. */
 @SuppressWarnings("JavaUtilDate")
+@Tag("slow")
 class CheckpointRoundTripTest {
     private static final int SEEDS = 200;
     private static final List<String> ZONES = List.of(

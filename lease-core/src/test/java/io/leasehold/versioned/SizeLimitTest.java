@@ -10,6 +10,7 @@ import io.leasehold.ManualTime;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SizeLimitTest {
@@ -64,6 +65,7 @@ class SizeLimitTest {
     }
 
     @Test
+    @Tag("slow")
     void aFullStateAcceptsCommitsThatDoNotGrowItWhileTheSequenceGetsLonger() {
         int length = fill().getOrDefault("text", "").length();
         StateSession successor = store.state("orders").open(2, "b".repeat(900), LEASE);

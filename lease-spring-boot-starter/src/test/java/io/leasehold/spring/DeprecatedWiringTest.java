@@ -10,6 +10,7 @@ import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
@@ -17,6 +18,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 
 /** The starter doesn't call these methods, but existing applications may. */
+@Tag("slow")
 class DeprecatedWiringTest {
     private final LeaseStore store = MemoryStores.lease();
     private final FakeContainer orders = new FakeContainer("orders");

@@ -12,11 +12,13 @@ import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** However one partition or one instance fails, the other partitions go on. */
 @ExtendWith(QuietLog.class)
+@Tag("slow")
 class FailingWorkTest {
     private static final int LONGEST_BACK_OFF = 12 * World.INTERVAL;
 

@@ -10,11 +10,13 @@ import io.leasehold.internal.partition.World.Mode;
 import io.leasehold.partition.Partition;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The switch to partition records. The referee refuses a second worker, a repeated epoch and an old checkpoint. */
 @ExtendWith(QuietLog.class)
+@Tag("slow")
 class LayoutSwitchTest {
     private final World world = world(8, 0, Mode.UPGRADE);
 

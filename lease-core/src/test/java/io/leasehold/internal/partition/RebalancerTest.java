@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +61,7 @@ class RebalancerTest {
     }
 
     @Test
+    @Tag("slow")
     void atRestAnInstanceReadsOnlyTheLeasesTwicePerRenewInterval() {
         World world = world(100, 12);
         SimulatedInstance instance = world.instances.get(3);
@@ -71,6 +73,7 @@ class RebalancerTest {
     }
 
     @Test
+    @Tag("slow")
     void eachInstanceHoldsOneLeaseAfterOthersHaveLeft() {
         World world = world(64, 20);
 
@@ -110,6 +113,7 @@ class RebalancerTest {
     }
 
     @Test
+    @Tag("slow")
     void anInstanceKeepsOnlyTheNewestAssignmentsOfOtherInstancesInMemory() {
         World world = world(60, 1);
         for (int i = 0; i < 5; i++) {
@@ -140,6 +144,7 @@ class RebalancerTest {
     }
 
     @Test
+    @Tag("slow")
     void instancesThatComeBackUseTheSameLeases() {
         World world = world(64, 6);
 

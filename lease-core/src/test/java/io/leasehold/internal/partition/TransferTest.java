@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** As few partitions move as possible, and each pauses only briefly. */
 @ExtendWith(QuietLog.class)
+@Tag("slow")
 class TransferTest {
     private static final List<Mode> LAYOUTS = List.of(Mode.SHARED, Mode.RECORDS);
 
@@ -129,7 +130,7 @@ class TransferTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("full")
     void theNextPartitionsStopWhenTheReceiverHasTakenTheLastOnes() {
         for (Mode mode : LAYOUTS) {
             World world = world(400, 1, mode);

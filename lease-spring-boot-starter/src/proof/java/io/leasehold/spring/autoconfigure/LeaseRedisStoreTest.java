@@ -21,6 +21,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,6 +182,7 @@ class LeaseRedisStoreTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
+    @Tag("full")
     void aServerThatIsSilentHoldsUpTheStartForSecondsOnly(CapturedOutput output) throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
 

@@ -11,6 +11,7 @@ import io.leasehold.upgrade.Fixture;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -65,6 +66,7 @@ class JobRecordsTest {
     }
 
     @Test
+    @Tag("full")
     void theReleaseDoesNotCatchUpATimeThatThisBuildHadSwitchedOff() throws Exception {
         loadFixture();
         lead(Build.current(), directory, "02 01:00", "02 02:10", "-");

@@ -10,11 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.system.CapturedOutput;
 
 /** Skipped where Google's emulator isn't installed. {@link PubSubTest} and {@link PubSubGiveBackTest} run everywhere. */
 @NullMarked
+@Tag("full")
 class PubSubEmulatorTest extends ListenerContract {
     private static final PubSubTechnology PUB_SUB = new PubSubTechnology();
 

@@ -73,6 +73,7 @@ class PubSubOutageTest {
     /** The leader always has a running message, and finishes one in each step. */
     @ParameterizedTest
     @ValueSource(strings = {"container", "adapter", "poller"})
+    @Tag("full")
     void prefetchedMessagesNeitherHideAnOutageNorDelayTheOffer(String source) {
         Semaphore turns = new Semaphore(0);
         try (MessagingInstance leader = start(source, proxy.port())) {
@@ -190,6 +191,7 @@ class PubSubOutageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"container", "adapter", "poller"})
+    @Tag("full")
     void messagesCountAsAConnectionEvenIfTheProbeFails(String source) {
         server.answerProbesWith(Status.UNAVAILABLE);
         try (MessagingInstance leader = start(source, server.port())) {

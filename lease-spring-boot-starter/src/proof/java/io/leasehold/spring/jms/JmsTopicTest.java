@@ -9,6 +9,7 @@ import io.leasehold.spring.support.ListeningReplica;
 import jakarta.jms.MessageListener;
 import java.util.Objects;
 import org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
@@ -19,6 +20,7 @@ import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.jms.listener.MessageListenerContainer;
 import org.springframework.jms.listener.SimpleMessageListenerContainer;
 
+@Tag("full")
 class JmsTopicTest extends ListenerContract {
 
     JmsTopicTest() {

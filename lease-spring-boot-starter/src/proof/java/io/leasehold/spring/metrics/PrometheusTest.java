@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The alert rules and the dashboard's queries, as Prometheus understands them. */
+@Tag("full")
 class PrometheusTest {
     private static final Duration POLL = Duration.ofMillis(100);
 
@@ -30,7 +31,6 @@ class PrometheusTest {
     }
 
     @Test
-    @Tag("full")
     void theDashboardShowsAFailoverAndTheLossOfAllInstancesRaisesAnAlert(@TempDir Path directory) throws Exception {
         LeaseStore leases = MemoryStores.lease();
         StateStore states = MemoryStores.state();

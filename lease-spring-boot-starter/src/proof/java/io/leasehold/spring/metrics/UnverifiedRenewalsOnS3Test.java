@@ -4,10 +4,12 @@ import io.leasehold.faults.FaultProxy;
 import io.leasehold.s3.SeaweedServer;
 import io.leasehold.spring.support.BootModules;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** The gauges of unverified renewals while the connection to SeaweedFS is down. */
+@Tag("full")
 class UnverifiedRenewalsOnS3Test {
     @Test
     void theGaugesFollowAnOutage() throws Throwable {

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -18,20 +19,24 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 class ParityTest {
     private static final List<String> REFUSED = List.of("NotHolderException");
 
-    static List<Trial> trials() throws SQLException {
+    static List<Trial> onPostgres() throws SQLException {
+        return trials(create(Database.POSTGRESQL, "text unique deferrable initially deferred"));
+    }
+
+    static List<Trial> onMariaDb() throws SQLException {
+        return trials(create(Database.MARIADB, "varchar(100) unique"));
+    }
+
+    private static List<Trial> trials(String url) {
         List<Trial> trials = new ArrayList<>();
-        for (String url : List.of(
-                create(Database.POSTGRESQL, "text unique deferrable initially deferred"),
-                create(Database.MARIADB, "varchar(100) unique"))) {
-            for (Class<?> bean : List.of(
-                    Trial.Job.class,
-                    Trial.TransactionalJob.class,
-                    Trial.Listener.class,
-                    Trial.TransactionalListener.class)) {
-                for (Body body : Body.values()) {
-                    trials.add(new Trial(url, bean, body, false));
-                    trials.add(new Trial(url, bean, body, true));
-                }
+        for (Class<?> bean : List.of(
+                Trial.Job.class,
+                Trial.TransactionalJob.class,
+                Trial.Listener.class,
+                Trial.TransactionalListener.class)) {
+            for (Body body : Body.values()) {
+                trials.add(new Trial(url, bean, body, false));
+                trials.add(new Trial(url, bean, body, true));
             }
         }
         return trials;
@@ -45,12 +50,19 @@ class ParityTest {
     }
 
     @ParameterizedTest
-    @MethodSource("trials")
+    @MethodSource("onPostgres")
     void theOutcomeIsThatOfPlainSpring(Trial trial) throws Exception {
         Outcome plain = trial.run(false);
         assertThat(plain.mails()).containsOnlyOnce("begun");
 
         assertThat(trial.run(true)).as("%s", trial).isEqualTo(withDocumentedDifferences(trial, plain));
+    }
+
+    @ParameterizedTest
+    @MethodSource("onMariaDb")
+    @Tag("full")
+    void theSameHoldsOnMariaDb(Trial trial) throws Exception {
+        theOutcomeIsThatOfPlainSpring(trial);
     }
 
     /** The section "Differences from plain Spring" in jobs.md lists each of them. */

@@ -81,6 +81,7 @@ class RabbitStopTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void aHandOverCostsOneDelivery(SetUp setUp) {
         int handOvers = 2;
         List<String> published = publish(300);
@@ -136,6 +137,7 @@ class RabbitStopTest {
 
     @ParameterizedTest
     @EnumSource(names = {"SIMPLE", "DIRECT"})
+    @Tag("full")
     void aListenerThatHangsAfterALostTermLosesItsMessages(SetUp setUp) {
         publish(20);
         awaitWork(start(setUp.container.get(), "spring.lifecycle.timeout-per-shutdown-phase=1h"));
@@ -146,6 +148,7 @@ class RabbitStopTest {
     }
 
     @Test
+    @Tag("full")
     void aListenerThatHangsInAStepDownLosesItsMessagesAtTheLimit() {
         publish(20);
         Replica replica = start(

@@ -5,8 +5,10 @@ import io.leasehold.spring.support.LostSourceContract;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 
 @NullMarked
+@Tag("full")
 class RedisLostSourceTest extends LostSourceContract {
     private static final RedisTechnology REDIS = new RedisTechnology();
 

@@ -17,6 +17,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.RedisConnectionFailureException;
 
 @NullMarked
+@Tag("full")
 class RedisStreamLostSourceTest extends LostSourceContract {
     private static final RedisStreamTechnology REDIS = new RedisStreamTechnology();
 
@@ -36,13 +37,11 @@ class RedisStreamLostSourceTest extends LostSourceContract {
     }
 
     @Test
-    @Tag("full")
     void theStandbyTakesOverFromASilentSource() {
         theStandbyTakesOverIfTheSourceGoesSilent();
     }
 
     @Test
-    @Tag("full")
     @ExtendWith(OutputCaptureExtension.class)
     void anIdleStreamWhoseReadsTimeOutIsLeftAloneWithAWarning(CapturedOutput output) {
         ListeningReplica leader = startLeader((lease, text) -> {}, "default-poll=true");
@@ -57,13 +56,11 @@ class RedisStreamLostSourceTest extends LostSourceContract {
 
     /** The default of a read request. The container then fails, and is restarted. */
     @Test
-    @Tag("full")
     void theStandbyTakesOverIfEachErrorCancelsTheSubscription() {
         theStandbyTakesOverIfTheSourceGoesSilent("cancel-on-error=true");
     }
 
     @Test
-    @Tag("full")
     void aListenerThatCannotReachAnotherRedisIsLeftAlone() {
         ListeningReplica leader = start((lease, text) -> {
             throw new RedisConnectionFailureException("the cache is down");

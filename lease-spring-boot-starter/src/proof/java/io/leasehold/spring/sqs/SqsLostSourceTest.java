@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @NullMarked
+@Tag("full")
 class SqsLostSourceTest extends LostSourceContract {
     private static final SqsTechnology SQS = new SqsTechnology();
 
@@ -43,7 +44,6 @@ class SqsLostSourceTest extends LostSourceContract {
     }
 
     @Test
-    @Tag("full")
     void theStandbyTakesOverAFifoQueue() {
         suffix = ".fifo";
         try {
@@ -54,7 +54,6 @@ class SqsLostSourceTest extends LostSourceContract {
     }
 
     @Test
-    @Tag("full")
     void theStandbyTakesOverFromASilentSource() {
         theStandbyTakesOverIfTheSourceGoesSilent();
     }

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -132,6 +133,7 @@ public abstract class ListenerContract {
     }
 
     @Test
+    @Tag("full")
     void theFifthTermAfterAStopConsumesLikeTheFirst() {
         ListeningReplica replica = startLeader();
         for (int term = 1; term <= 5; term++) {
@@ -218,6 +220,7 @@ public abstract class ListenerContract {
     }
 
     @Test
+    @Tag("full")
     void aListenerThatHangsLeavesTheLeaseToRunOut(CapturedOutput output) {
         workOutlivesItsTerm = true;
         ListeningReplica first = start(

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -69,6 +70,7 @@ class FencingOnServersTest {
 
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+    @Tag("full")
     void aSuccessorDoesNotWaitForTheKeysOfAFrozenJtaTransaction(Database server) throws Exception {
         String url = server.create();
         lead(withJta(runner(() -> Jta.xaPool(url), url)), leader -> assertTakeoverFromFrozenLeader(leader, url));

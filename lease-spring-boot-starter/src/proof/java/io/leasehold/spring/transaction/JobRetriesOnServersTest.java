@@ -11,6 +11,7 @@ import io.leasehold.spring.internal.job.JobCluster.Work;
 import javax.sql.DataSource;
 import org.bson.Document;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +66,7 @@ class JobRetriesOnServersTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("full")
     void onMongoDbOnlyALostConnectionOfTheTransactionIsRetried(boolean inTransaction) {
         MongoReplicaSet server = MongoReplicaSet.shared();
         String name = MongoReplicaSet.newDatabase();

@@ -7,12 +7,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Leaders that are frozen past their ttl, and killed, while their stream stores the events of an endless feed. */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
+@Tag("full")
 class KilledStreamsTest {
     private static final boolean SOAK = Boolean.getBoolean("leasehold.soak");
     private static final int ROUNDS = Integer.getInteger("leasehold.killed-streams.rounds", SOAK ? 20 : 2);

@@ -22,6 +22,7 @@ import java.util.concurrent.Phaser;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -216,6 +217,7 @@ class MongoFencingTest {
     }
 
     @Test
+    @Tag("full")
     void transactionsThatCommitToTwoStatesInOppositeOrdersDoNotDeadlock() {
         MongoOrders.runner(MongoOrders.newDatabase())
                 .withUserConfiguration(MongoOrders.Transactions.class)

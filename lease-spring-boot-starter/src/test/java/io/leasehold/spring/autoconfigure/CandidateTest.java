@@ -78,8 +78,8 @@ class CandidateTest {
     }
 
     @Test
-    @Tag("slow")
     @Tag("processes")
+    @Tag("full")
     void aCommandLineRunExits(@TempDir Path directory) throws Exception {
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(

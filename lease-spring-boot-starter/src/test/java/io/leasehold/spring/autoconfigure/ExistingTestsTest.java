@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** The errors that an application's tests get once it has the starter name a remedy, and that remedy works. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class ExistingTestsTest {
     private static final Map<String, Object> APPLICATION_YML = Map.of(
             "lease.name", "orders",

@@ -28,6 +28,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class FailureAnalysisTest {
 
     @TempDir
@@ -53,7 +54,6 @@ class FailureAnalysisTest {
         "lease.retry-delay, 6s",
         "lease.max-clock-skew, -1s",
     })
-    @Tag("slow")
     void aDurationThatBreaksARuleIsNamedAsItWasWritten(String property, String value, CapturedOutput output) {
         refuse("lease.name=orders", "lease.file.path=" + directory.resolve("lease"), property + "=" + value);
 
@@ -128,7 +128,7 @@ class FailureAnalysisTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("full")
     void aPathOfAnyDepthIsExplained(CapturedOutput output) {
         String deep = directory + "/x".repeat(20_000);
         refuse("lease.name=orders", "lease.file.path=" + directory.resolve("lease"), "lease.state.path=" + deep);

@@ -10,11 +10,13 @@ import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 
+@Tag("slow")
 class LeaseSpreadTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
@@ -59,6 +60,7 @@ import org.springframework.kafka.listener.adapter.RecordMessagingMessageListener
 import org.springframework.util.ClassUtils;
 
 /** Checks the hints only. No native image is built. */
+@Tag("slow")
 class RuntimeHintsTest {
     private static final RuntimeHints HINTS = new RuntimeHints();
 

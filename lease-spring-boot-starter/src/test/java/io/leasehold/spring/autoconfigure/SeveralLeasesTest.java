@@ -260,7 +260,7 @@ class SeveralLeasesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("full")
     void threadsDoNotGrowWithTheNumberOfLeases() {
         String[] leases = IntStream.range(0, 200)
                 .mapToObj(i -> "lease.leases.lease-" + i + ".ttl=1h")

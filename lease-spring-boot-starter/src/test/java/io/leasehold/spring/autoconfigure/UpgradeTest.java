@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ import org.springframework.mock.env.MockEnvironment;
 
 /** Configurations of release 29346d7 keep their meaning, or the log says that they don't. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class UpgradeTest {
     private final LeaseStore store = MemoryStores.lease();
     private final LeaderLease other = new LeaderLease(

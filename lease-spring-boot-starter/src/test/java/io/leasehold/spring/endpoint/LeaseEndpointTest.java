@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.json.JsonParserFactory;
 
 /** What operators see of the lease and can do to it over HTTP. */
+@Tag("slow")
 class LeaseEndpointTest {
     private static final String EXPOSED = "management.endpoints.web.exposure.include=*";
     private static final String WRITABLE = "management.endpoint.lease.access=unrestricted";
@@ -79,7 +80,6 @@ class LeaseEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void theJsonTellsOfEachInstanceWhetherItIsReadyIfTheyKnowEachOther() throws Exception {
         String[] known = {
             "lease.spread=true", "lease.renew-interval=250ms", "lease.state.store=none", "lease.file.path=" + directory
@@ -101,7 +101,6 @@ class LeaseEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void thePageIsBesideTheJsonOnAnyPortAndPath() throws Exception {
         try (Application leader = leading("management.server.port=0", "management.endpoints.web.base-path=/manage")) {
             HttpResponse<String> page = send(leader, "/manage/lease/ui", HttpRequest.newBuilder());
@@ -117,7 +116,6 @@ class LeaseEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void aReactiveApplicationAnswersTheSame() throws Exception {
         String[] reactive = {
             "spring.main.web-application-type=reactive",
@@ -196,7 +194,6 @@ class LeaseEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void aWrongNameOrTimeIsRefusedWithTheReason() throws Exception {
         try (Application leader = leading(WRITABLE, STATE_WRITABLE)) {
             HttpResponse<String> unknown = post(leader, "/lease/invoices", "{}");
@@ -222,7 +219,6 @@ class LeaseEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void noRequestLetsAnInstanceLeadThatIsNoCandidate() throws Exception {
         try (Application watcher = start(WRITABLE, "lease.candidate=false")) {
             HttpResponse<String> refused = post(watcher, "/lease/orders", "{\"rest\":\"0s\"}");
@@ -298,7 +294,6 @@ class LeaseEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void anImportWinsAgainstAJobThatHasReadTheOldCheckpoint() throws Exception {
         try (Application leader = leading(
                 STATE_WRITABLE,
@@ -342,7 +337,6 @@ class LeaseEndpointTest {
         "reactive, spring.webflux.base-path=/app, /app/actuator",
         "reactive, management.server.port=0, /actuator"
     })
-    @Tag("slow")
     void aQueryParameterIsNoEntry(String type, String property, String prefix) throws Exception {
         try (Application leader = leading(
                 STATE_WRITABLE,

@@ -19,6 +19,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** What operators see of partitions, and can do to their checkpoints, over HTTP. */
+@Tag("slow")
 class PartitionEndpointTest {
     private static final String WEB = "spring.main.web-application-type=servlet";
     private static final String WRITABLE = "management.endpoint.leasestate.access=unrestricted";
@@ -62,7 +63,6 @@ class PartitionEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void anotherInstanceReadsTheCheckpointsAndNamesTheOwner() throws Exception {
         try (PartitionedApplication owner = working("lease.holder-id=host-1", QUICK);
                 PartitionedApplication other =
@@ -80,7 +80,6 @@ class PartitionEndpointTest {
 
     @ParameterizedTest
     @CsvSource({"lease.weight=1, 404, 404", "management.endpoint.leasestate.access=read-only, 200, 405"})
-    @Tag("slow")
     void checkpointsAreNeitherReadNorWrittenUnlessThatIsAllowed(String access, int read, int write) throws Exception {
         try (PartitionedApplication owner = working(WEB, access)) {
             assertThat(owner.get(FIRST).statusCode()).isEqualTo(read);
@@ -92,7 +91,6 @@ class PartitionEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void aWrongPathOrBodyIsRefusedWithTheReason() throws Exception {
         try (PartitionedApplication owner = working(WEB, WRITABLE)) {
             for (String number : List.of("2", "-1", "one", "99999999999")) {
@@ -120,7 +118,6 @@ class PartitionEndpointTest {
     }
 
     @Test
-    @Tag("slow")
     void theJsonShowsTheProblems() throws Exception {
         Work work = new Work();
         work.onBegin = partition -> {

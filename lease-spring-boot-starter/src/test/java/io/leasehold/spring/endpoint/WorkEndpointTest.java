@@ -14,6 +14,7 @@ import io.leasehold.spring.support.PartitionedApplication;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.context.annotation.Bean;
@@ -25,6 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Jobs and streams in the endpoint's JSON, for one lease with partitions and one without. */
 @NullMarked
+@Tag("slow")
 class WorkEndpointTest {
     private final PartitionedApplication application = PartitionedApplication.start(
             PartitionedApplication.newDatabase(),

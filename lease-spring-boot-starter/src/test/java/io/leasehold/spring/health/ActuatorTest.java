@@ -22,13 +22,13 @@ import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
 
 /** What the actuator says over HTTP, with Spring Boot's own auto-configurations. */
+@Tag("slow")
 class ActuatorTest {
     private static final String LEADER = "management.health.leader.enabled=true";
 
     private final LeaseStore store = MemoryStores.lease();
 
     @Test
-    @Tag("slow")
     void theLeaderGroupIsUpOnTheHolderAloneAndAStandbyStaysHealthy() throws Exception {
         try (Application holder = leading(LEADER);
                 Application standby = new Application(store, LEADER)) {
@@ -60,7 +60,6 @@ class ActuatorTest {
     }
 
     @Test
-    @Tag("slow")
     void withoutBeingAskedForThereIsNoLeaderGroup() throws Exception {
         try (Application holder = leading()) {
             assertThat(holder.get("/health/leader").statusCode()).isEqualTo(404);
@@ -69,7 +68,6 @@ class ActuatorTest {
     }
 
     @Test
-    @Tag("slow")
     void aLeaderGroupOfTheApplicationsOwnIsLeftAsItIs() throws Exception {
         try (Application standby = standby(LEADER, "management.endpoint.health.group.leader.include=lease")) {
             assertThat(standby.get("/health/leader").statusCode()).isEqualTo(200);
@@ -81,7 +79,6 @@ class ActuatorTest {
 
     /** Otherwise a standby would be out of service there, too. */
     @Test
-    @Tag("slow")
     void aGroupHasTheLeadersHealthOnlyIfItNamesIt() throws Exception {
         String group = "management.endpoint.health.group.";
         try (Application standby = standby(
@@ -94,7 +91,6 @@ class ActuatorTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"liveness", "readiness"})
-    @Tag("slow")
     void theLeaseIsNoPartOfTheProbes(String probe) throws Exception {
         try (Application standby = standby(LEADER, "management.endpoint.health.probes.enabled=true")) {
             assertThat(standby.get("/health/" + probe).statusCode()).isEqualTo(200);
@@ -106,7 +102,6 @@ class ActuatorTest {
     }
 
     @Test
-    @Tag("slow")
     void eachOfSeveralLeasesHasAPathForItsLeader(@TempDir Path directory) throws Exception {
         try (Application application = new Application(
                 store,
@@ -144,7 +139,6 @@ class ActuatorTest {
     }
 
     @Test
-    @Tag("slow")
     void theInfoCanBeDisabled() throws Exception {
         try (Application holder = leading("management.info.lease.enabled=false")) {
             assertThat(holder.get("/info").body()).doesNotContain("orders");

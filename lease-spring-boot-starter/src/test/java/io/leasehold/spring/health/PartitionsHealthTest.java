@@ -19,6 +19,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Which problems of partitions make an instance DOWN, and what the details say. */
+@Tag("slow")
 class PartitionsHealthTest {
     private static final String IMPATIENT = "lease.stuck-after=200ms";
 
@@ -61,7 +62,6 @@ class PartitionsHealthTest {
         "begin_hangs, 1, UNKNOWN, isn't running",
         "begin_hangs, 2, DOWN, restart this instance"
     })
-    @Tag("slow")
     void workThatDoesNotBeginIsDownOnlyIfNoOtherWorkRuns(String kind, int affected, String status, String reason) {
         Runnable trouble = kind.equals("begin_fails") ? PartitionsHealthTest::fail : work::hang;
         work.onBegin = partition -> {
@@ -91,7 +91,6 @@ class PartitionsHealthTest {
     }
 
     @Test
-    @Tag("slow")
     void workThatIsGivenUpIsUnknown() {
         work.onBegin = partition -> partition.giveUp("The feed is closed");
         try (PartitionedApplication application = start()) {
@@ -116,7 +115,6 @@ class PartitionsHealthTest {
     }
 
     @Test
-    @Tag("slow")
     void lostCheckpointsAreDownUntilTheyAreReplaced() {
         JdbcTemplate jdbc = runOnce();
         assertThat(jdbc.update("delete from lease_state where name = 'feeds-partition#1'"))
@@ -134,7 +132,6 @@ class PartitionsHealthTest {
     }
 
     @Test
-    @Tag("slow")
     void aDeletedStateIsDownUntilTheRemedyIsFollowed() throws Exception {
         JdbcTemplate jdbc = runOnce();
         jdbc.update("delete from lease_state");

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -46,6 +47,7 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.messaging.support.GenericMessage;
 
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class IntegrationEndpointsTest {
     private final TestClock clock = TestClock.running();
     private final LeaseStore store = MemoryStores.lease();

@@ -1,42 +1,43 @@
 package io.leasehold.spring.manual;
 
-import io.leasehold.LeaseStatus;
-import java.util.Map;
-import org.springframework.scheduling.annotation.EnableScheduling;
-import io.leasehold.TestClock;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.time.Instant;
-import java.util.Set;
-import io.micrometer.core.instrument.MeterRegistry;
 import static org.assertj.core.api.Assertions.assertThat;
-import java.time.Duration;
-import io.leasehold.spring.support.ManualScheduler;
-import io.leasehold.spring.LeaderLifecycle;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import java.util.Objects;
-import com.google.cloud.spring.pubsub.core.PubSubTemplate;
-import java.nio.file.Path;
-import io.leasehold.spring.support.MockPubSub;
-import org.springframework.context.ApplicationContext;
-import org.jspecify.annotations.NullMarked;
-import io.leasehold.spring.ListenersStatus;
-import io.leasehold.LeaderLease;
-import java.util.concurrent.atomic.AtomicBoolean;
 import static org.awaitility.Awaitility.await;
-import java.util.function.BiConsumer;
-import io.leasehold.store.LeaseStore;
-import org.springframework.aop.framework.ProxyFactory;
+
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseStatus;
+import io.leasehold.TestClock;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
-import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.ArrayList;
-import org.jspecify.annotations.Nullable;
+import io.leasehold.spring.ListenersStatus;
+import io.leasehold.spring.support.ManualScheduler;
+import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.spring.support.PatientStores;
-import io.micrometer.core.instrument.binder.MeterBinder;
 import io.leasehold.spring.transaction.PatientFencingCheck;
+import io.leasehold.store.LeaseStore;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.scheduling.annotation.EnableScheduling;
 
 /** One instance of a README example. It has a clock of its own, so it is frozen unless the test moves that clock. */
 @NullMarked
@@ -70,7 +71,9 @@ final class ExampleInstance {
                         .withUserConfiguration(OrderReader.class, Scheduling.class, PatientFencingCheck.class)
                 : Applications.configured(
                                 Applications.with(),
-                                Manual.readme().code("yaml", "file:").replace("/mnt/shared/orders", directory.toString()))
+                                Manual.readme()
+                                        .code("yaml", "file:")
+                                        .replace("/mnt/shared/orders", directory.toString()))
                         .withUserConfiguration(OrderMessages.class);
         ExampleInstance leader = new ExampleInstance(example);
         ExampleInstance standby = new ExampleInstance(example);
@@ -97,7 +100,8 @@ final class ExampleInstance {
                 })
                 .run(started -> {
                     context = started;
-                    started.getBeanProvider(MeterBinder.class).forEach(meters -> meters.bindTo(bean(MeterRegistry.class)));
+                    started.getBeanProvider(MeterBinder.class)
+                            .forEach(meters -> meters.bindTo(bean(MeterRegistry.class)));
                     try {
                         test.run();
                     } finally {
@@ -151,20 +155,23 @@ final class ExampleInstance {
             scheduler.clock().skip(Duration.ofSeconds(1));
             scheduler.runDue();
         } else if (!pubSub.open().isEmpty()) {
-            pubSub.deliver("orders", "id-" + messages.incrementAndGet(), "{\"number\": 1, \"text\": \"tea\"}", Map.of());
+            pubSub.deliver(
+                    "orders", "id-" + messages.incrementAndGet(), "{\"number\": 1, \"text\": \"tea\"}", Map.of());
         }
     }
 
     /** Moves the clock, and waits for the renewals and polls that were due. */
     void advance(Duration time) {
         clock.advance(time);
-        await().pollDelay(Duration.ZERO).until(() -> clock.isAtRest(() -> true) || hasRenewedInAStop()); }
+        await().pollDelay(Duration.ZERO).until(() -> clock.isAtRest(() -> true) || hasRenewedInAStop());
+    }
 
-/** A stop keeps a worker busy until the running work has finished. */
-private boolean hasRenewedInAStop() {
-LeaseStatus status = lease().status();
-return status.phase() == LeaseStatus.Phase.DRAINING && status.sinceConfirmed().isZero();
-}
+    /** A stop keeps a worker busy until the running work has finished. */
+    private boolean hasRenewedInAStop() {
+        LeaseStatus status = lease().status();
+        return status.phase() == LeaseStatus.Phase.DRAINING
+                && status.sinceConfirmed().isZero();
+    }
 
     void takeOver() {
         await().until(() -> {
@@ -187,7 +194,8 @@ return status.phase() == LeaseStatus.Phase.DRAINING && status.sinceConfirmed().i
             }
             ProxyFactory proxy = new ProxyFactory(bean);
             proxy.addAdvice((MethodInterceptor) call -> {
-                if (Set.of("read", "prepare", "replace").contains(call.getMethod().getName())) {
+                if (Set.of("read", "prepare", "replace")
+                        .contains(call.getMethod().getName())) {
                     storeAnswers.await();
                 }
                 return call.proceed();

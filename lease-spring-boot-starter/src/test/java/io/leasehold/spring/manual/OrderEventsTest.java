@@ -34,6 +34,7 @@ import org.springframework.context.ApplicationContext;
 
 /** The recipe for server-sent events. The timeout has its own thread, because an interrupt doesn't end {@code accept}. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("slow")
 class OrderEventsTest {
     private static final String EVENT_STREAM = "text/event-stream; charset=utf-8";
 
@@ -44,7 +45,6 @@ class OrderEventsTest {
     private final OrderEvents events = new OrderEvents(server.uri(), recording.calls::add);
 
     @Test
-    @Tag("slow")
     void everyEventIsStoredOnceAcrossDroppedConnectionsAndHandOvers() {
         ApplicationContextRunner instance = application();
         instance.run(first -> {
@@ -167,7 +167,6 @@ class OrderEventsTest {
     }
 
     @Test
-    @Tag("slow")
     void aStalledConnectionIsReplacedAfterTheSilenceTimeout() {
         ApplicationContextRunner instance = application();
         instance.run(first -> {

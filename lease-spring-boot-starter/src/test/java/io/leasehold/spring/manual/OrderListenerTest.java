@@ -21,11 +21,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** The manual's listener for Spring Integration, on a mocked client. {@code PubSubTest} runs this set-up on the real client. */
 @SuppressWarnings("FutureReturnValueIgnored")
+@Tag("slow")
 class OrderListenerTest {
     private final List<Consumer<ConvertedBasicAcknowledgeablePubsubMessage<String>>> subscriptions =
             new CopyOnWriteArrayList<>();

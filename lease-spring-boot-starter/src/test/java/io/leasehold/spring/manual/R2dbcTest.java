@@ -10,6 +10,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import java.util.List;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
@@ -31,6 +32,7 @@ import reactor.core.publisher.Mono;
 
 /** The lease in the database of an application that uses R2DBC. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class R2dbcTest {
     private final String database = UUID.randomUUID().toString();
     private final String jdbcUrl = "jdbc:h2:mem:" + database + ";DB_CLOSE_DELAY=-1";

@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Lazy;
@@ -27,6 +28,7 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
 
 /** The meters of jobs and streams. The test refreshes the set of meters by hand. */
 @NullMarked
+@Tag("slow")
 class WorkMetricsTest {
     private final JobCluster cluster = new JobCluster();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Message;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.pulsar.core.PulsarConsumerFactory;
@@ -38,6 +39,7 @@ import org.springframework.pulsar.listener.PulsarContainerProperties;
 import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 
 @SuppressWarnings("unchecked")
+@Tag("slow")
 class PulsarContainerTest {
     private final LeaseStore store = MemoryStores.lease();
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);

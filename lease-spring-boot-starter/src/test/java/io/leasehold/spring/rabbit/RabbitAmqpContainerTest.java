@@ -35,6 +35,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.amqp.listener.FatalListenerExecutionException;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerEndpoint;
@@ -45,6 +46,7 @@ import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpMessageListen
 import org.springframework.context.ApplicationEventPublisherAware;
 
 /** Spring AMQP's own container, with a client that is connected to nothing. */
+@Tag("slow")
 class RabbitAmqpContainerTest {
     private final LeaseStore store = MemoryStores.lease();
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every pair of choices, on H2. */
+/** Every pair of choices, on H2. The gate covers each choice, but not each pair. */
 @Tag("search")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux shows whether all threads are asleep")
 class ApplicationSimulationTest {
@@ -26,7 +26,18 @@ class ApplicationSimulationTest {
 
     @ParameterizedTest
     @MethodSource("scenarios")
+    @Tag("full")
     void thePromisesHold(Scenario scenario) {
+        Simulation.check(scenario);
+    }
+
+    static List<Scenario> eachChoice() {
+        return Scenario.covering(List.of(Platform.H2), false);
+    }
+
+    @ParameterizedTest
+    @MethodSource("eachChoice")
+    void eachChoiceKeepsThePromises(Scenario scenario) {
         Simulation.check(scenario);
     }
 

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.UUID;
 import org.assertj.core.api.ThrowingConsumer;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** A transactional handler behind an adapter with an error channel. The adapter acknowledges unless it gets an exception. */
 @NullMarked
+@Tag("slow")
 class ErrorChannelTest {
 
     private final TestClock clock = TestClock.running();

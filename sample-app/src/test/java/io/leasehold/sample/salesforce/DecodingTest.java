@@ -18,6 +18,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** The JSON that the subscriber stores. */
+@Tag("slow")
 class DecodingTest extends SubscriberFixture {
     private static final String ALL_TYPES = """
             {"type":"record","name":"Change","fields":[
@@ -93,7 +94,6 @@ class DecodingTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void anOutageOfGetSchemaDelaysTheEventsAndCostsOneDeliveryForEachRetry() {
         properties.put("salesforce.timeout", "2s");
         schemas.failNextCall(Status.UNAVAILABLE);
@@ -107,7 +107,6 @@ class DecodingTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void aSchemaThatStaysUnavailableDoesNotBlockTheTopic(CapturedOutput output) {
         properties.put("lease.retry-delay", "1ms");
         salesforce.publish("unknown", salesforce.payload(1));

@@ -13,6 +13,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /** A table without the column for JSON, which holds a row, and into which an older release still inserts. */
+@Tag("slow")
 class ExistingTableTest extends SubscriberFixture {
     @BeforeEach
     void createTheOldTable() {
@@ -40,7 +41,6 @@ class ExistingTableTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void aUserWhoCanOnlyInsertStoresNoJsonUntilTheOwnerAddsTheColumn(CapturedOutput output) {
         new ResourceDatabasePopulator(new ClassPathResource(leaseSchema()))
                 .execute(new DriverManagerDataSource(url, "sa", ""));
@@ -70,7 +70,6 @@ class ExistingTableTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void aRefusedRowIsNotLogged(CapturedOutput output) {
         // The database's error for this cast quotes the value.
         execute("alter table salesforce_events add column payload_json varchar check (cast(payload_json as int) > 0)");

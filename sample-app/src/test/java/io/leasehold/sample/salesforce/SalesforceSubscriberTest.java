@@ -19,6 +19,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Positions, flow control and failed events, with a fixed token. */
+@Tag("slow")
 class SalesforceSubscriberTest extends SubscriberFixture {
     @Test
     void aFirstStartStoresTheRetainedEventsUnchanged() {
@@ -36,7 +37,6 @@ class SalesforceSubscriberTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void aHandOverDuringABacklogLosesAndRepeatsNothing() {
         // On H2, the standby finds the release only when it polls.
         properties.put("lease.renew-interval", "4s");
@@ -77,7 +77,6 @@ class SalesforceSubscriberTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void aKeepAliveMovesThePositionOnlyIfItHasAReplayId() {
         salesforce.publish(1);
         ConfigurableApplicationContext leader = start();
@@ -113,7 +112,6 @@ class SalesforceSubscriberTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void onlyARejectedReplayIdForgetsThePosition() {
         salesforce.publish(1);
         awaitPosition(start(), 1);
@@ -170,7 +168,7 @@ class SalesforceSubscriberTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("full")
     void anEventThatKeepsFailingCostsOneDeliveryInALaterTermToo() {
         // The release has to succeed, and its timeout is half the renew interval.
         properties.putAll(

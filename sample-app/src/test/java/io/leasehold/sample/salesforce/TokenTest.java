@@ -20,6 +20,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** The subscriber with OAuth's client-credentials flow. */
+@Tag("slow")
 class TokenTest extends SubscriberFixture {
     private static final String FAILED = "stream salesforce failed";
 
@@ -31,7 +32,6 @@ class TokenTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void aStandbyTakesOverAfterTheFirstTokenHasExpired(CapturedOutput output) {
         // On H2, the standby finds the release only when it polls.
         properties.put("lease.renew-interval", "4s");
@@ -86,7 +86,6 @@ class TokenTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void eachRefusalOfANewTokenIsAFailureWithABackOff(CapturedOutput output) {
         login.answerNextRequest(exchange -> FakeLogin.send(exchange, 503, "<html>"));
         salesforce.refuseNextCall(Status.UNAUTHENTICATED, FakeLogin.AUTH_ERROR);
@@ -101,7 +100,6 @@ class TokenTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void anExpiredFixedTokenIsAFailureThatNamesTheRemedy(CapturedOutput output) {
         properties.clear();
         properties.putAll(salesforce.properties());
@@ -116,7 +114,6 @@ class TokenTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void aStepDownDoesNotWaitForTheToken(CapturedOutput output) {
         login.answerNextRequest(exchange -> {});
         ConfigurableApplicationContext leader = start();
@@ -131,7 +128,6 @@ class TokenTest extends SubscriberFixture {
     }
 
     @Test
-    @Tag("slow")
     void theTimeLimitCoversTheBodyOfTheAnswer() {
         properties.put("salesforce.timeout", "1s");
         login.answerNextRequest(exchange -> {

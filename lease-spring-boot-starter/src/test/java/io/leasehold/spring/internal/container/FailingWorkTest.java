@@ -43,6 +43,7 @@ import org.springframework.context.support.GenericApplicationContext;
 
 /** A stream or a listener fails beside other work, with the default settings. Time passes only between two attempts. */
 @NullMarked
+@Tag("slow")
 class FailingWorkTest {
     private static final Duration TTL = Duration.ofSeconds(30);
     private static final Duration RENEW_INTERVAL = Duration.ofSeconds(5);
@@ -69,7 +70,6 @@ class FailingWorkTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
     void aLoneLeaderOffersTheLeaseOnceAndItsJobsGoOn(Fault fault) {
         Instance lone = new Instance(fault);
         AtomicInteger runs = new AtomicInteger();
@@ -91,7 +91,6 @@ class FailingWorkTest {
 
     @ParameterizedTest
     @EnumSource(names = {"SOURCE", "LISTENER"})
-    @Tag("slow")
     void theWorkResumesSoonAfterAnOutage(Fault fault) {
         Instance lone = new Instance(fault);
         pass(OUTAGE);
@@ -133,7 +132,6 @@ class FailingWorkTest {
     }
 
     @Test
-    @Tag("slow")
     void theLeaseIsOfferedAgainAfterThirtyTtls() {
         Instance faulty = new Instance(Fault.SOURCE);
         passUntil(() -> endsOfTerms(faulty).size() == 2, TTL);

@@ -60,6 +60,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Work that blocks is reported, and healthy long work isn't. The ttl is long, so that no term ends while the clock jumps. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class HangingWorkTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final Duration SECOND = Duration.ofSeconds(1);
@@ -270,7 +271,6 @@ class HangingWorkTest {
     }
 
     @Test
-    @Tag("slow")
     void anActionOnAPartitionIsReportedOnceWithItsStack(CapturedOutput log) {
         try (PartitionedApplication application = PartitionedApplication.start(
                 PartitionedApplication.newDatabase(), new PartitionedApplication.Work(), "lease.stuck-after=1h")) {

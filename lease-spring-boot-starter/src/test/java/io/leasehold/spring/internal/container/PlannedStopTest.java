@@ -50,6 +50,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
  * Work that outlasts the ttl, with the default lease settings and a lease in the application's database. Spring's timeouts are in
  * real time, so they are either an hour or a millisecond.
  */
+@Tag("slow")
 class PlannedStopTest {
     private static final String SPRING_WAITS = "spring.lifecycle.timeout-per-shutdown-phase=1h";
     private static final String SPRING_GIVES_UP = "spring.lifecycle.timeout-per-shutdown-phase=1ms";
@@ -313,7 +314,7 @@ class PlannedStopTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
+    @Tag("full")
     void aCloseDoesNotWaitForWorkThatSpringHasGivenUpOn(Work work) {
         working(
                 work,

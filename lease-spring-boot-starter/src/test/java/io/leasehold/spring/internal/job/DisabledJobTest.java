@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ import org.springframework.scheduling.support.CronTrigger;
 /** Schedules that are switched off with the cron expression {@code -}. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class DisabledJobTest {
     @AutoClose
     private final JobCluster cluster = new JobCluster();

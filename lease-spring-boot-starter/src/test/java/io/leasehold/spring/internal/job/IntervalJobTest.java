@@ -27,6 +27,7 @@ import org.springframework.transaction.annotation.Transactional;
 /** Interval jobs without {@code catchUp}, across deploys and hand-overs. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class IntervalJobTest {
     @AutoClose
     private final JobCluster cluster = new JobCluster();
@@ -73,7 +74,6 @@ class IntervalJobTest {
 
     @ParameterizedTest
     @ValueSource(classes = {Rate.class, Delay.class})
-    @Tag("slow")
     void theIntervalContinuesThroughDeploysThatAreMoreFrequent(Class<?> job) {
         cluster.set("interval=45s");
         Instance leader = cluster.lead(after(0), job).runUntil(after(0));
@@ -170,7 +170,6 @@ class IntervalJobTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"lease.state.store=none", "lease.job-records=false", "interval=29s"})
-    @Tag("slow")
     void withoutARecordOnlyTheFirstTermOfAnInstanceBeginsWithARun(String property) {
         cluster.set(property);
         Instance first = cluster.lead(after(0), Rate.class).runUntil(after(0));

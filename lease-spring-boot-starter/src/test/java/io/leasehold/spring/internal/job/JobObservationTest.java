@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,6 +40,7 @@ import org.springframework.scheduling.support.ScheduledMethodRunnable;
 
 /** What Spring's own monitoring and the OpenTelemetry agent see of a job. Each job is due once between 01:00 and 02:00. */
 @NullMarked
+@Tag("slow")
 class JobObservationTest {
     @AutoClose
     private final JobCluster cluster = new JobCluster();

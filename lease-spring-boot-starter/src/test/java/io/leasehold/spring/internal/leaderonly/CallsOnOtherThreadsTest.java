@@ -49,6 +49,7 @@ import org.springframework.scheduling.annotation.Async;
 /** Work that gets acknowledged contains no skipped call, whatever thread or lease the call has. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class CallsOnOtherThreadsTest {
 
     private final AtomicInteger calls = new AtomicInteger();
@@ -265,7 +266,6 @@ class CallsOnOtherThreadsTest {
     }
 
     @Test
-    @Tag("slow")
     void theReleaseDoesNotWaitForADiscardedCallUntilTheLeaseExpires(CapturedOutput log) {
         application(false)
                 .withPropertyValues("lease.name=orders", "lease.drain-timeout=1s")

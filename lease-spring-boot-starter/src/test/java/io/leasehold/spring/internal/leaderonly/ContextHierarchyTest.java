@@ -20,6 +20,7 @@ import io.leasehold.state.StateFenceException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +42,7 @@ import org.springframework.jms.annotation.JmsListener;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
+@Tag("slow")
 class ContextHierarchyTest {
     private final ApplicationContextRunner starter = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())

@@ -44,6 +44,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /** The first calls after the start of the application, and after the start of a term. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
 class FirstCallsTest {
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Boolean> proceed = new CompletableFuture<>();
@@ -88,7 +89,6 @@ class FirstCallsTest {
     }
 
     @Test
-    @Tag("slow")
     void theApplicationStartsWithAWarningWhileTheStoreHangs(CapturedOutput output) {
         LeaseStore hanging = readingWith(call -> {
             proceed.join();

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import kotlin.coroutines.Continuation;
 import kotlinx.coroutines.flow.Flow;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -35,6 +36,7 @@ import reactor.core.publisher.Mono;
 
 /** A {@link LeaderOnly} method whose work outlasts the call is refused, with the way to wait for that work. */
 @NullMarked
+@Tag("slow")
 class LateResultsTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))

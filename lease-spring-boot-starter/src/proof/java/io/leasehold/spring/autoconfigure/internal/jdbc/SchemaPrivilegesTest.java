@@ -21,6 +21,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** {@code initialize-schema=always} with a user that may only read and write the rows. */
 @Tag("servers")
+@Tag("full")
 class SchemaPrivilegesTest {
     @ParameterizedTest
     @EnumSource(Database.class)

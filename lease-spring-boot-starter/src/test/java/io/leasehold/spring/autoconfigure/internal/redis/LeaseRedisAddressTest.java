@@ -7,6 +7,7 @@ import io.leasehold.redis.RedisStores;
 import io.leasehold.store.LeaseConfigurationException;
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.RedisClient;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,6 +17,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceClientConfigurat
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /** The lease is where the application's connection factory connects to. These tests open no connection. */
+@Tag("slow")
 class LeaseRedisAddressTest {
     private static String location(LettuceConnectionFactory factory) {
         factory.start();
