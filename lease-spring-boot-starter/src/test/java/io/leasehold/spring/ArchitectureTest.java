@@ -1,5 +1,11 @@
 package io.leasehold.spring;
 
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.awaitility.core.ConditionFactory;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -218,6 +224,18 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("org.junit..", "org.springframework.test..", "io.leasehold.spring.test..")
             .because("an application does not have them when it runs");
+
+    /** Also covers the core's tests. The benchmarks may use it, because they wait for a quiet period. */
+    @ArchTest
+    static void noTestUsesAwaitilitysDuring(JavaClasses unused) {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("..bench..")
+                .should()
+                .callMethodWhere(target(name("during")).and(target(owner(type(ConditionFactory.class)))))
+                .because("it starts again after a violation")
+                .check(new ClassFileImporter().importPaths("target/test-classes", "../lease-core/target/test-classes"));
+    }
 
     @ArchTest
     static final ArchRule autoConfigurationsAreFinal = classes()
