@@ -8,7 +8,7 @@ import io.leasehold.TestClock;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
-import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.internal.job.JobCluster.WithWork;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.Transactions;
@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -54,20 +54,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("slow")
 class CatchUpJobTest {
+    @AutoClose
     private final JobCluster cluster = new JobCluster();
 
-    @AfterEach
-    void close() {
-        cluster.close();
-    }
-
-    static class Nightly {
-        private final Work work;
-
-        Nightly(Work work) {
-            this.work = work;
-        }
-
+    static class Nightly extends WithWork {
         @LeaderOnly(catchUp = "${late:6h}")
         @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "${zone:}")
         public void run() throws Exception {
@@ -75,13 +65,7 @@ class CatchUpJobTest {
         }
     }
 
-    static class InTransaction {
-        private final Work work;
-
-        InTransaction(Work work) {
-            this.work = work;
-        }
-
+    static class InTransaction extends WithWork {
         @LeaderOnly(catchUp = "${late:6h}")
         @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "${zone:}")
         @Transactional
@@ -90,13 +74,7 @@ class CatchUpJobTest {
         }
     }
 
-    static class Renamed {
-        private final Work work;
-
-        Renamed(Work work) {
-            this.work = work;
-        }
-
+    static class Renamed extends WithWork {
         @LeaderOnly(catchUp = "${late:6h}")
         @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "${zone:}")
         public void other() throws Exception {
@@ -104,13 +82,7 @@ class CatchUpJobTest {
         }
     }
 
-    static class Retried {
-        private final Work work;
-
-        Retried(Work work) {
-            this.work = work;
-        }
-
+    static class Retried extends WithWork {
         @LeaderOnly(catchUp = "${late:6h}")
         @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "${zone:}")
         @Transactional
@@ -121,13 +93,7 @@ class CatchUpJobTest {
         }
     }
 
-    static class Rate {
-        private final Work work;
-
-        Rate(Work work) {
-            this.work = work;
-        }
-
+    static class Rate extends WithWork {
         @LeaderOnly(catchUp = "20m")
         @Scheduled(fixedRateString = "${rate:1h}", initialDelayString = "10m")
         public void run() throws Exception {
@@ -135,13 +101,7 @@ class CatchUpJobTest {
         }
     }
 
-    static class Delay {
-        private final Work work;
-
-        Delay(Work work) {
-            this.work = work;
-        }
-
+    static class Delay extends WithWork {
         @LeaderOnly(catchUp = "20m")
         @Scheduled(fixedDelayString = "1h")
         public void run() throws Exception {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.job;
 
+import org.springframework.beans.factory.annotation.Autowired;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
@@ -81,6 +82,13 @@ public final class JobCluster implements AutoCloseable {
             new JdbcTemplate(database).update("insert into runs (time) values (?)", time.toString());
             step.run();
         }
+    }
+
+    /** The base of a job's bean, which then only has to declare its method. */
+    abstract static class WithWork {
+        @Autowired
+        @SuppressWarnings("NullAway.Init")
+        Work work;
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -11,7 +11,7 @@ import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderOnlyPostProcessor;
-import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.internal.job.JobCluster.WithWork;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Instant;
@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -41,20 +41,10 @@ import org.springframework.scheduling.support.CronTrigger;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("slow")
 class JobConfigurationTest {
+    @AutoClose
     private final JobCluster cluster = new JobCluster();
 
-    @AfterEach
-    void close() {
-        cluster.close();
-    }
-
-    static class Nightly {
-        private final Work work;
-
-        Nightly(Work work) {
-            this.work = work;
-        }
-
+    static class Nightly extends WithWork {
         @LeaderOnly(catchUp = "${late:6h}")
         @Scheduled(cron = "0 0 2 * * *", scheduler = "${scheduler:}")
         public void run() throws Exception {
@@ -62,26 +52,14 @@ class JobConfigurationTest {
         }
     }
 
-    static class Unscheduled {
-        private final Work work;
-
-        Unscheduled(Work work) {
-            this.work = work;
-        }
-
+    static class Unscheduled extends WithWork {
         @LeaderOnly(catchUp = "6h")
         public void run() throws Exception {
             work.run();
         }
     }
 
-    static class Once {
-        private final Work work;
-
-        Once(Work work) {
-            this.work = work;
-        }
-
+    static class Once extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(initialDelay = 1)
         public void run() throws Exception {
@@ -89,13 +67,7 @@ class JobConfigurationTest {
         }
     }
 
-    static class EverySecond {
-        private final Work work;
-
-        EverySecond(Work work) {
-            this.work = work;
-        }
-
+    static class EverySecond extends WithWork {
         @LeaderOnly
         @Scheduled(cron = "* * * * * *")
         public void run() throws Exception {
@@ -104,13 +76,7 @@ class JobConfigurationTest {
     }
 
     @LeaderOnly(catchUp = "6h")
-    static class WholeClass {
-        private final Work work;
-
-        WholeClass(Work work) {
-            this.work = work;
-        }
-
+    static class WholeClass extends WithWork {
         @Scheduled(cron = "0 0 2 * * *")
         public void run() throws Exception {
             work.run();

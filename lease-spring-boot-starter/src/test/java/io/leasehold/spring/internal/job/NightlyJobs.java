@@ -1,7 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.internal.job.JobCluster.Work;
+import io.leasehold.spring.internal.job.JobCluster.WithWork;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -25,13 +25,7 @@ final class NightlyJobs {
         return List.of(Cron.class, CaughtUpCron.class, Rate.class, CaughtUpRate.class);
     }
 
-    static class Cron {
-        private final Work work;
-
-        Cron(Work work) {
-            this.work = work;
-        }
-
+    static class Cron extends WithWork {
         @LeaderOnly
         @Scheduled(cron = "0 0 2 * * *")
         @Transactional
@@ -40,13 +34,7 @@ final class NightlyJobs {
         }
     }
 
-    static class CaughtUpCron {
-        private final Work work;
-
-        CaughtUpCron(Work work) {
-            this.work = work;
-        }
-
+    static class CaughtUpCron extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
         @Transactional
@@ -55,13 +43,7 @@ final class NightlyJobs {
         }
     }
 
-    static class Rate {
-        private final Work work;
-
-        Rate(Work work) {
-            this.work = work;
-        }
-
+    static class Rate extends WithWork {
         @LeaderOnly
         @Scheduled(fixedRateString = "24h", initialDelayString = "2h")
         @Transactional
@@ -70,13 +52,7 @@ final class NightlyJobs {
         }
     }
 
-    static class CaughtUpRate {
-        private final Work work;
-
-        CaughtUpRate(Work work) {
-            this.work = work;
-        }
-
+    static class CaughtUpRate extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(fixedRateString = "24h", initialDelayString = "2h")
         @Transactional
@@ -85,13 +61,7 @@ final class NightlyJobs {
         }
     }
 
-    static class Overlapping {
-        private final Work work;
-
-        Overlapping(Work work) {
-            this.work = work;
-        }
-
+    static class Overlapping extends WithWork {
         @LeaderOnly(allowOverlap = true)
         @Scheduled(cron = "0 0 2 * * *")
         @Transactional
@@ -100,13 +70,7 @@ final class NightlyJobs {
         }
     }
 
-    static class Twice {
-        private final Work work;
-
-        Twice(Work work) {
-            this.work = work;
-        }
-
+    static class Twice extends WithWork {
         @LeaderOnly
         @Scheduled(cron = "0 0 2 * * *")
         @Scheduled(cron = "0 0 3 * * *")
@@ -116,13 +80,7 @@ final class NightlyJobs {
         }
     }
 
-    static class Once {
-        private final Work work;
-
-        Once(Work work) {
-            this.work = work;
-        }
-
+    static class Once extends WithWork {
         @LeaderOnly
         @Scheduled(initialDelayString = "2h")
         @Transactional
@@ -131,13 +89,7 @@ final class NightlyJobs {
         }
     }
 
-    static class Queued {
-        private final Work work;
-
-        Queued(Work work) {
-            this.work = work;
-        }
-
+    static class Queued extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
         @Async

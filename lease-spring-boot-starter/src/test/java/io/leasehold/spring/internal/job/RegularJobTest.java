@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
+import io.leasehold.spring.internal.job.JobCluster.WithWork;
 import io.leasehold.spring.internal.job.JobCluster.Work;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.state.LeaderState;
@@ -16,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,20 +34,10 @@ import org.springframework.transaction.annotation.Transactional;
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
 class RegularJobTest {
+    @AutoClose
     private final JobCluster cluster = new JobCluster();
 
-    @AfterEach
-    void close() {
-        cluster.close();
-    }
-
-    static class Nightly {
-        private final Work work;
-
-        Nightly(Work work) {
-            this.work = work;
-        }
-
+    static class Nightly extends WithWork {
         @LeaderOnly
         @Scheduled(cron = "0 0 2 * * *")
         public void run() throws Exception {
@@ -54,13 +45,7 @@ class RegularJobTest {
         }
     }
 
-    static class Polling {
-        private final Work work;
-
-        Polling(Work work) {
-            this.work = work;
-        }
-
+    static class Polling extends WithWork {
         @LeaderOnly
         @Scheduled(fixedDelayString = "${delay:1m}")
         public void run() throws Exception {
@@ -68,13 +53,7 @@ class RegularJobTest {
         }
     }
 
-    static class Twice {
-        private final Work work;
-
-        Twice(Work work) {
-            this.work = work;
-        }
-
+    static class Twice extends WithWork {
         @LeaderOnly
         @Scheduled(cron = "0 0 2 * * *")
         @Scheduled(cron = "0 0 */2 * * *")
@@ -83,13 +62,7 @@ class RegularJobTest {
         }
     }
 
-    static class ReadOnly {
-        private final Work work;
-
-        ReadOnly(Work work) {
-            this.work = work;
-        }
-
+    static class ReadOnly extends WithWork {
         @LeaderOnly
         @Scheduled(cron = "0 0 2 * * *")
         @Transactional(readOnly = true)
@@ -293,13 +266,7 @@ class RegularJobTest {
         assertThat(leader.jobs()).extracting(JobStatus::name).containsExactly("job.run", "job.run#2");
     }
 
-    static class Base {
-        private final Work work;
-
-        Base(Work work) {
-            this.work = work;
-        }
-
+    static class Base extends WithWork {
         @Scheduled(cron = "0 0 2 * * *")
         public void run() throws Exception {
             work.run();
@@ -307,28 +274,24 @@ class RegularJobTest {
     }
 
     @LeaderOnly
-    static class Annotated extends Base {
-        Annotated(Work work) {
-            super(work);
-        }
-    }
+    static class Annotated extends Base {}
 
     @Configuration(proxyBeanMethods = false)
     static class SharedMethod {
         @Bean
-        Annotated east(Work work) {
-            return new Annotated(work);
+        Annotated east() {
+            return new Annotated();
         }
 
         @Bean
-        Annotated west(Work work) {
-            return new Annotated(work);
+        Annotated west() {
+            return new Annotated();
         }
 
         @Bean
         @Lazy
         Annotated late(Work work) {
-            return new Annotated(work);
+            return new Annotated();
         }
     }
 
