@@ -169,7 +169,7 @@ final class Leases {
      */
     private Supplier<Partitions.Stores> firstStores(LeaseSettings settings, Partitions.Stores first) {
         AtomicBoolean used = new AtomicBoolean();
-        return () -> used.getAndSet(true) && !first.lease().location().startsWith("memory:")
+        return () -> used.getAndSet(true) && !SingleInstanceStore.isInMemory(first.lease())
                 ? new Partitions.Stores(furtherLeaseStore(settings), first.state())
                 : first;
     }

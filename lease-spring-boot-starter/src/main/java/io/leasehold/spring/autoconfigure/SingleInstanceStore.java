@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.memory.MemoryLeaseStore;
 import io.leasehold.internal.election.UncontestedStore;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.state.StateHead;
@@ -33,6 +34,11 @@ final class SingleInstanceStore implements UncontestedStore {
         this.runtime = runtime;
     }
 
+    /** The test kit wraps its in-memory stores in an {@link UncontestedStore}. */
+    static boolean isInMemory(LeaseStore store) {
+        return store instanceof MemoryLeaseStore || store instanceof UncontestedStore;
+    }
+
     @Override
     public synchronized LeaseSnapshot read() throws LeaseStoreException {
         if (own != null) {
@@ -44,9 +50,7 @@ final class SingleInstanceStore implements UncontestedStore {
         requireNoLiveLeader(found.record());
         StateHead head = states == null ? StateHead.NONE : states.head();
         // An in-memory lease store loses its id at a restart, so take the id from the state.
-        String id = configured.location().startsWith("memory:") && head.leaseId() != null
-                ? head.leaseId()
-                : found.leaseId();
+        String id = isInMemory(configured) && head.leaseId() != null ? head.leaseId() : found.leaseId();
         long epoch = Math.max(found.epoch(), head.epoch());
         return epoch == 0 ? LeaseSnapshot.empty(id) : free(id, epoch);
     }

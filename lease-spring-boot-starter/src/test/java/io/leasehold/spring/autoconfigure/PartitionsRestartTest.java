@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.spring.test.TestLeaseConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.AdditionalAnswers.delegatesTo;
@@ -106,9 +107,13 @@ class PartitionsRestartTest {
         stores.first().forEach(store -> verify(store, atLeastOnce()).close());
     }
 
-    @Test
-    void checkpointsInMemoryStay() {
-        runner.withPropertyValues("lease.store=none").run(context -> {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void checkpointsInMemoryStay(boolean withTestKit) {
+        ApplicationContextRunner inMemory = withTestKit
+                ? runner.withUserConfiguration(TestLeaseConfiguration.class)
+                : runner.withPropertyValues("lease.store=none");
+        inMemory.run(context -> {
             awaitHeld(context).forEach(partition -> partition.state().commit("last", "17"));
 
             context.restart();
