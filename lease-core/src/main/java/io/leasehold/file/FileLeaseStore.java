@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The file system must create links or files exclusively, rename atomically, and list the files that other hosts
  * have created. NFS does so with its default mount options, because this store opens and reads every file and
- * directory. {@code nocto}, lookup caches and an {@code async} export break these requirements.
+ * directory. The mount option {@code nocto} and an {@code async} export break these requirements.
  *
  * <p>Each file records the inode of its directory, because a copy of the directory may lack the newest terms. In a
  * copy, a term counts as released or expired only after it has been seen unchanged for the longest ttl. A process that
