@@ -108,7 +108,7 @@ public final class LeaseAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    StoreCheck leaseStoreCheck(ApplicationContext context) {
+    StoreCheck leaseStoreCheck(ConfigurableApplicationContext context) {
         return new StoreCheck(context, System.out, System::exit);
     }
 

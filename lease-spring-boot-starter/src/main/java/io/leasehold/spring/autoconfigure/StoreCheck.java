@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
 
@@ -29,13 +29,13 @@ final class StoreCheck implements SmartInitializingSingleton, ApplicationListene
 
     static final String FLAG = "lease.check";
 
-    private final ApplicationContext context;
+    private final ConfigurableApplicationContext context;
     private final PrintStream out;
     private final IntConsumer exit;
     private int status;
 
     /** The exit code is 1 if a lease can't be held or every transaction would fail, and 0 otherwise. */
-    StoreCheck(ApplicationContext context, PrintStream out, IntConsumer exit) {
+    StoreCheck(ConfigurableApplicationContext context, PrintStream out, IntConsumer exit) {
         this.context = context;
         this.out = out;
         this.exit = exit;
@@ -65,7 +65,7 @@ final class StoreCheck implements SmartInitializingSingleton, ApplicationListene
             beans(FencingFindings.class)
                     .flatMap(findings -> findings.find().stream())
                     .forEach(finding -> print(finding.result(), finding.text()));
-            SocketTimeouts.warnings(context).forEach(warning -> print(Result.WARN, warning));
+            SocketTimeouts.warnings(context.getBeanFactory()).forEach(warning -> print(Result.WARN, warning));
         }
         exit.accept(status);
     }

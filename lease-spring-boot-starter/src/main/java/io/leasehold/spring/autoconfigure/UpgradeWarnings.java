@@ -130,7 +130,8 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
                 .bind("lease.listeners", String[].class)
                 .isBound();
         if (!isSet && !listeners.isEmpty()) {
-            LOG.warn(
+            // Not a warning, because this is normal in a new application.
+            LOG.info(
                     "lease.listeners is not set, so the listeners {} run on every instance. If you intend that, set"
                             + " lease.listeners to an empty value. To run a listener on the leader only, annotate it with"
                             + " @LeaderOnly. If you are upgrading from the first release, which ran all listeners on the"

@@ -27,6 +27,7 @@ final class Fencing implements FencingStatus {
     private final boolean tagging;
     private final Verdict verdict = new Verdict();
     private final Set<Object> warned = ConcurrentHashMap.newKeySet();
+    private volatile boolean testInMemory;
 
     /** @param tagging whether transactions are tagged, so that a successor can abort them */
     Fencing(ObjectProvider<DataSource> dataSources, boolean tagging) {
@@ -102,15 +103,26 @@ final class Fencing implements FencingStatus {
         }
     }
 
+    void setTestInMemory(boolean testInMemory) {
+        this.testInMemory = testInMemory;
+    }
+
+    /** Replaces the advice to move the state, if only a test has put it into memory. */
+    @Nullable
+    NotFenced reported(@Nullable NotFenced reason) {
+        boolean isElsewhere = reason == NotFenced.NO_DATABASE || reason == NotFenced.OTHER_CLIENT;
+        return testInMemory && isElsewhere ? NotFenced.IN_TEST : reason;
+    }
+
     /** Updates the status; null stands for a fenced transaction. */
     void record(@Nullable NotFenced reason) {
-        verdict.record(reason);
+        verdict.record(reported(reason));
     }
 
     /** Logs each reason once. */
     void warn(NotFenced reason) {
         record(reason);
-        if (warned.add(reason)) {
+        if (reported(reason) != NotFenced.IN_TEST && warned.add(reason)) {
             String name = TransactionSynchronizationManager.getCurrentTransactionName();
             LOG.warn(
                     "A transaction of the leader{} is not fenced, so its work can be done twice after a failover: {}",

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.spring.internal.transaction.FencingFindings;
@@ -83,6 +84,7 @@ final class FencingCheck implements FencingFindings {
     }
 
     private List<Line> check(Duration timeout) {
+        fencing.setTestInMemory(TestDetection.isTestInMemory(beans));
         Singletons<TransactionManager> managers = Singletons.of(TransactionManager.class, beans);
         List<StateStore> stores = managers.isEmpty() ? List.of() : storeOfEachDatabase();
         Optional<Finding> annotation = checkAnnotations(!managers.isEmpty());
@@ -117,7 +119,7 @@ final class FencingCheck implements FencingFindings {
                 .toList();
     }
 
-    /** Finds a {@code @Transactional} method that gets no transaction. A test slice may leave the manager out on purpose. */
+    /** Finds a {@code @Transactional} method that gets no transaction. A test may leave the manager out on purpose. */
     private Optional<Finding> checkAnnotations(boolean hasManager) {
         TransactionalMethods methods = new TransactionalMethods(beans);
         if ((hasManager && methods.areIntercepted())
@@ -126,6 +128,9 @@ final class FencingCheck implements FencingFindings {
         }
         NotFenced reason = hasManager ? NotFenced.NOT_INTERCEPTED : NotFenced.NO_MANAGER;
         boolean fails = !hasManager && methods.needManagerBean();
+        if (!hasManager && !fails && TestDetection.isTestInMemory(beans)) {
+            return Optional.empty();
+        }
         String effect = fails ? "fails" : methods.areIntercepted() ? "isn't fenced" : "has no effect";
         return methods.example().map(method -> {
             fencing.record(reason);

@@ -48,7 +48,7 @@ final class ManagerCheck {
 
     /** Null stands for a fenced transaction. */
     void record(@Nullable NotFenced reason) {
-        verdict.record(reason);
+        verdict.record(fencing.reported(reason));
         fencing.record(reason);
     }
 

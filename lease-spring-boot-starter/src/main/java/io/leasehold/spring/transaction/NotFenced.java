@@ -4,6 +4,7 @@ package io.leasehold.spring.transaction;
 enum NotFenced {
     NO_DATABASE(
             "the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb). The transaction manager must be a bean"),
+    IN_TEST("that is expected in a test, which keeps the state in memory"),
     OTHER_CLIENT(
             "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb, and use the primary MongoClient bean for both"),
     OTHER_DATABASE(

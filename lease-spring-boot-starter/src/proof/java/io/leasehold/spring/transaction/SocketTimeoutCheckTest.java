@@ -1,5 +1,7 @@
 package io.leasehold.spring.transaction;
 
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -82,6 +84,26 @@ class SocketTimeoutCheckTest {
         assertThat(CheckOutput.of(runner(() -> new DriverManagerDataSource(url), embedded)))
                 .containsOnlyOnce("no socket timeout")
                 .contains("DataSource 'application'", "exit 0");
+    }
+
+    @Test
+    void aPoolThatOnlyTheLeaseUsesGetsNoWarning() throws SQLException {
+        String url = Database.POSTGRESQL.create();
+        ApplicationContextRunner twoPools = runner(() -> new DriverManagerDataSource(url), url);
+
+        assertThat(CheckOutput.of(twoPools))
+                .containsOnlyOnce("no socket timeout")
+                .contains("DataSource 'application'");
+        assertThat(CheckOutput.of(twoPools.withBean(Reports.class))).contains("DataSource 'ofLease'");
+    }
+
+    record Reports(@Qualifier("ofLease") DataSource database) {}
+
+    @Test
+    void aTestWithItsStateInMemoryGetsNoWarning() throws SQLException {
+        assertThat(CheckOutput.of(runner(Database.POSTGRESQL.create()).withPropertyValues("lease.store=none")))
+                .doesNotContain("socket timeout")
+                .contains("exit 0");
     }
 
     @Test

@@ -128,7 +128,7 @@ class UpgradeTest {
 
         listening.run(context -> assertThat(output)
                 .containsPattern(
-                        "WARN.*\\[prices] run on every instance.*@LeaderOnly.*the first release.*lease.listeners=\\*"));
+                        "INFO.*\\[prices] run on every instance.*@LeaderOnly.*the first release.*lease.listeners=\\*"));
     }
 
     @Test

@@ -1,5 +1,8 @@
 package io.leasehold.spring.manual;
 
+import org.springframework.boot.test.system.CapturedOutput;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,13 +31,14 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** The manual's Pub/Sub containers, on a mocked client. */
 @NullMarked
+@ExtendWith(OutputCaptureExtension.class)
 class OrderMessagesTest {
     private static final String TEA = "{\"number\": 1, \"text\": \"tea\"}";
 
     private final MockPubSub pubSub = new MockPubSub();
 
     @Test
-    void onlyTheLeaderSubscribes() {
+    void onlyTheLeaderSubscribes(CapturedOutput output) {
         List<Order> saved = new CopyOnWriteArrayList<>();
         Applications.with()
                 .withPropertyValues("lease.renew-interval=100ms")
@@ -53,10 +57,11 @@ class OrderMessagesTest {
                     assertThat(pubSub.deliver("orders", TEA)).isEqualTo("nack");
                     assertThat(saved).containsExactly(new Order(1, "tea"));
                 });
+        assertThat(Warnings.in(output)).isEmpty();
     }
 
     @Test
-    void theFileLeaseMovesTheContainerToTheStandby(@TempDir Path directory) {
+    void theFileLeaseMovesTheContainerToTheStandby(@TempDir Path directory, CapturedOutput output) {
         MockPubSub ofStandby = new MockPubSub();
         TestClock clock = TestClock.running();
         ApplicationContextRunner instance = withFileLease(directory).withInitializer(clock::applyTo);
@@ -66,6 +71,7 @@ class OrderMessagesTest {
             instance.withBean(PubSubTemplate.class, () -> ofStandby.template).run(standby -> {
                 assertThat(scrape(standby)).contains("lease_role{name=\"orders\"} 0.0");
                 assertThat(ofStandby.open()).isEmpty();
+                assertThat(Warnings.in(output)).isEmpty();
 
                 leader.getBean(LeaderLifecycle.class).stop();
 
@@ -99,7 +105,7 @@ class OrderMessagesTest {
     }
 
     @Test
-    void aTestWithoutAStoreNeedsNoVolume(@TempDir Path root) {
+    void aTestWithoutAStoreNeedsNoVolume(@TempDir Path root, CapturedOutput output) {
         withFileLease(root.resolve("mnt/shared/orders"))
                 .withPropertyValues("lease.store=none")
                 .withBean(PubSubTemplate.class, () -> pubSub.template)
@@ -109,6 +115,7 @@ class OrderMessagesTest {
                     assertThat(pubSub.deliver("orders", TEA)).isEqualTo("ack");
                 });
         assertThat(root).isEmptyDirectory();
+        assertThat(Warnings.in(output)).isEmpty();
     }
 
     /** The README's first example, in another directory. */

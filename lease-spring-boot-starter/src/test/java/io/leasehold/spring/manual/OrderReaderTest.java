@@ -1,5 +1,9 @@
 package io.leasehold.spring.manual;
 
+import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.test.TestLeaseConfiguration;
+import io.leasehold.spring.test.TestLease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -49,7 +53,7 @@ class OrderReaderTest {
     }
 
     @Test
-    void theCheckpointIsRolledBackWithTheOrders() {
+    void theCheckpointIsRolledBackWithTheOrders(CapturedOutput output) {
         instance.run(leader -> {
             readUntilStored(leader, 1L, 2L);
             feed.addAll(List.of(new Order(3, "sugar"), new Order(3, "sugar")));
@@ -59,9 +63,33 @@ class OrderReaderTest {
             assertThat(stored(leader)).containsExactly(1L, 2L);
             assertThat(leader.getBean(LeaderState.class).get("last")).contains("2");
         });
+        // This one applies, because the README asks for a database that the instances share.
+        assertThat(Warnings.in(output)).allMatch(line -> line.contains("H2 in the memory of this process"));
+    }
+
+    @Test
+    void aTestWithoutAStoreGetsNoWarning(CapturedOutput output) {
+        Applications.configured(instance, "lease.store: none").run(leader -> readUntilStored(leader, 1L, 2L));
+
+        assertThat(Warnings.in(output)).isEmpty();
+        assertThat(output).contains("not fenced: that is expected in a test");
+    }
+
+    @Test
+    void aTestThatControlsTheLeaseGetsNoWarning(CapturedOutput output) {
+        instance.withUserConfiguration(TestLeaseConfiguration.class)
+                .withPropertyValues("lease.renew-interval=100ms")
+                .run(leader -> {
+                    leader.getBean(TestLease.class).grant();
+                    readUntilStored(leader, 1L, 2L);
+                    leader.getBean(TestLease.class).revoke();
+                });
+
+        assertThat(Warnings.in(output)).isEmpty();
     }
 
     private static void readUntilStored(ApplicationContext context, Long... numbers) {
+        await().until(() -> context.getBean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
         await().untilAsserted(() -> {
             context.getBean(OrderReader.class).readOrders();
             assertThat(stored(context)).containsExactly(numbers);

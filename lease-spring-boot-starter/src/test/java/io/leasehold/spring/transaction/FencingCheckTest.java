@@ -1,5 +1,12 @@
 package io.leasehold.spring.transaction;
 
+import org.junit.jupiter.api.io.TempDir;
+import io.leasehold.LeaderLease;
+import java.nio.file.Path;
+import static org.awaitility.Awaitility.await;
+import io.leasehold.state.LeaderState;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,6 +49,9 @@ class FencingCheckTest {
     private final ApplicationContextRunner withoutManager = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())
             .withPropertyValues("lease.name=orders", "lease.store=none", "lease.ttl=1h");
+
+    private final ApplicationContextRunner inProduction =
+            withoutManager.withClassLoader(new FilteredClassLoader("org.springframework.test"));
 
     static class Service {
         @Transactional
@@ -148,9 +158,9 @@ class FencingCheckTest {
     }
 
     @Test
-    void anAnnotationWithoutAManagerIsReportedWithTheLeadersMethod(CapturedOutput log) {
+    void anAnnotationWithoutAManagerIsReportedWithTheLeadersMethod(@TempDir Path directory, CapturedOutput log) {
         ApplicationContextRunner runner =
-                withoutManager.withBean("service", Service.class).withBean("job", OrderApplication.Job.class);
+                withoutManager.withPropertyValues("lease.file.path=" + directory).withBean("service", Service.class).withBean("job", OrderApplication.Job.class);
         String[] finding = {"@Transactional has no effect", "Job.run of the bean 'job'", "Declare a transaction manager"
         };
 
@@ -163,7 +173,7 @@ class FencingCheckTest {
 
     @Test
     void anAnnotationOfALazyBeanIsFoundWithoutCreatingIt(CapturedOutput log) {
-        start(withoutManager.withBean("lazy", Expensive.class, Expensive::new, bean -> bean.setLazyInit(true)));
+        start(inProduction.withBean("lazy", Expensive.class, Expensive::new, bean -> bean.setLazyInit(true)));
 
         assertThat(log).contains("Expensive.store of the bean 'lazy'");
     }
@@ -191,14 +201,35 @@ class FencingCheckTest {
 
     @Test
     void anApplicationThatWritesInNoTransactionIsNotWarned(CapturedOutput log) {
-        start(withoutManager.withBean(Queries.class));
+        start(inProduction.withBean(Queries.class));
 
         assertThat(log).doesNotContain("@Transactional").doesNotContain(LINE);
     }
 
     @Test
+    void aStateInMemoryIsReportedInProduction(CapturedOutput log) {
+        DataSourceTransactionManager manager = managerOn(url);
+        inProduction.withBean(DataSourceTransactionManager.class, () -> manager).run(context -> {
+            await().until(context.getBean(LeaderLease.class)::isHeld);
+            LeaderState state = context.getBean(LeaderState.class);
+            new TransactionTemplate(manager).executeWithoutResult(status -> state.commit("last", "1"));
+        });
+
+        assertThat(log)
+                .containsPattern("WARN.*kept in memory and lost")
+                .containsPattern("WARN.*is not fenced.*Move it there");
+    }
+
+    @Test
+    void aTestWithoutADatabaseIsNotWarned(CapturedOutput log) {
+        start(withoutManager.withBean(Service.class));
+
+        assertThat(log).doesNotContain("@Transactional");
+    }
+
+    @Test
     void aSliceOfTheApplicationIsNotWarned(CapturedOutput log) {
-        start(withoutManager.withBean(Service.class).withBean(TestSlice.class));
+        start(inProduction.withBean(Service.class).withBean(TestSlice.class));
 
         assertThat(log).doesNotContain("@Transactional");
     }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.file;
 
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.FileStores;
 import io.leasehold.memory.MemoryStores;
@@ -15,7 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.util.ClassUtils;
+import org.slf4j.event.Level;
 
 /**
  * Creates stores in the configured directories. With {@code lease.store=none} and no directory, it creates them in
@@ -30,7 +31,7 @@ public final class FileStoreFactory implements StoreFactory {
 
     public FileStoreFactory(FileSettings files, @Nullable ClassLoader application) {
         this.files = files;
-        this.inTest = ClassUtils.isPresent("org.springframework.test.context.TestContext", application);
+        this.inTest = TestDetection.isTest(application);
     }
 
     @Override
@@ -51,7 +52,7 @@ public final class FileStoreFactory implements StoreFactory {
     public StateStore stateStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
         if (isStateInMemory(paths) && !paths.isOfInstance()) {
-            LOG.warn(
+            LOG.atLevel(inTest ? Level.INFO : Level.WARN).log(
                     "Lease {}: {}, so its state is kept in memory and lost with this process",
                     settings.name(),
                     paths.isStateSet()

@@ -1,5 +1,8 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.spring.internal.runtime.TestDetection;
+import io.leasehold.state.StateStore;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.sql.Connection;
@@ -16,7 +19,6 @@ import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeansException;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
@@ -37,7 +39,7 @@ public final class SocketTimeouts {
     /** Logs the {@link #warnings} on a worker. Creates no lazy bean. */
     public static void logLater(ConfigurableListableBeanFactory beans) {
         for (String name : beans.getBeanNamesForType(DataSource.class, false, false)) {
-            if (beans.containsSingleton(name) && beans.getBean(name) instanceof DataSource found) {
+            if (beans.containsSingleton(name) && beans.getBean(name) instanceof DataSource found && needsTimeout(name, beans)) {
                 boolean unused = LeaseRuntime.SYSTEM.tryRun(
                         () -> check(name, () -> found).ifPresent(LOG::warn));
             }
@@ -45,10 +47,28 @@ public final class SocketTimeouts {
     }
 
     /** Returns a warning for each data source that is known to have no timeout. Connects to each one. */
-    public static List<String> warnings(ListableBeanFactory beans) {
+    public static List<String> warnings(ConfigurableListableBeanFactory beans) {
         return Stream.of(beans.getBeanNamesForType(DataSource.class))
+                .filter(name -> needsTimeout(name, beans))
                 .flatMap(name -> check(name, () -> beans.getBean(name, DataSource.class)).stream())
                 .toList();
+    }
+
+    private static boolean needsTimeout(String name, ConfigurableListableBeanFactory beans) {
+        return !TestDetection.isTestInMemory(beans) && !isOnlyForLease(name, beans);
+    }
+
+    /** Whether the pool holds a state, isn't the application's default, and is injected into no bean. */
+    private static boolean isOnlyForLease(String name, ConfigurableListableBeanFactory beans) {
+        Object pool = beans.getSingleton(name);
+        boolean hasSeveral = beans.getBeanNamesForType(DataSource.class, false, false).length > 1;
+        return pool != null
+                && beans.containsBeanDefinition(name)
+                && beans.getBeanDefinition(name) instanceof AbstractBeanDefinition definition
+                && (!definition.isDefaultCandidate() || (hasSeveral && !definition.isPrimary()))
+                && beans.getDependentBeans(name).length == 0
+                && beans.getBeanProvider(StateStore.class).stream()
+                        .anyMatch(store -> pool.equals(store.transactionalDataSource()));
     }
 
     private static String warning(String name, String setting) {

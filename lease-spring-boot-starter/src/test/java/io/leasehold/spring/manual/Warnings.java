@@ -1,0 +1,25 @@
+package io.leasehold.spring.manual;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import java.util.List;
+import org.springframework.boot.test.system.CapturedOutput;
+/** Finds the lines of a log that ask for the user's attention. */
+@NullMarked
+final class Warnings {
+    private static final Pattern WARNING_OR_ADVICE =
+            Pattern.compile(" (WARN|ERROR) |[.;] (Add|Declare|Move|Set|To|Use) ");
+
+    /** These apply if the test's process pauses. */
+    private static final Pattern OF_A_SLOW_MACHINE = Pattern.compile(" within \\d|retrying|Thread starvation");
+
+    private Warnings() {}
+
+    static List<String> in(CapturedOutput output) {
+        return output.getOut()
+                .lines()
+                .filter(WARNING_OR_ADVICE.asPredicate())
+                .filter(OF_A_SLOW_MACHINE.asPredicate().negate())
+                .toList();
+    }
+}
