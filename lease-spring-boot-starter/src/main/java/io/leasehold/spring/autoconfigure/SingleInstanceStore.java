@@ -1,6 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import io.leasehold.memory.MemoryLeaseStore;
 import io.leasehold.internal.election.UncontestedStore;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.state.StateHead;
@@ -34,9 +33,9 @@ final class SingleInstanceStore implements UncontestedStore {
         this.runtime = runtime;
     }
 
-    /** The test kit wraps its in-memory stores in an {@link UncontestedStore}. */
+    /** Uses the prefix that {@code MemoryStores} documents, because an application's wrapper hides the store's type. */
     static boolean isInMemory(LeaseStore store) {
-        return store instanceof MemoryLeaseStore || store instanceof UncontestedStore;
+        return store.location().startsWith("memory:");
     }
 
     @Override

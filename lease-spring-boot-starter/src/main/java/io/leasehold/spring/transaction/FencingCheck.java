@@ -1,7 +1,7 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.internal.BoundedCall;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.spring.internal.transaction.FencingFindings;
 import io.leasehold.spring.transaction.Singletons.Named;

@@ -1,6 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.AdditionalAnswers.delegatesTo;
@@ -17,6 +16,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.support.PatientStores;
 import io.leasehold.spring.support.StarterAutoConfigurations;
+import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.nio.file.Path;

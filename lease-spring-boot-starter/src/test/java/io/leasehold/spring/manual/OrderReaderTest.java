@@ -1,14 +1,14 @@
 package io.leasehold.spring.manual;
 
-import io.leasehold.spring.ListenersStatus.Stage;
-import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.test.TestLeaseConfiguration;
-import io.leasehold.spring.test.TestLease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.test.TestLease;
+import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.leasehold.spring.transaction.PatientFencingCheck;
 import io.leasehold.state.LeaderState;
 import java.util.ArrayList;

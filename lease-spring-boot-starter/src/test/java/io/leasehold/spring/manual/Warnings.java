@@ -1,9 +1,10 @@
 package io.leasehold.spring.manual;
 
+import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
-import java.util.List;
 import org.springframework.boot.test.system.CapturedOutput;
+
 /** Finds the lines of a log that ask for the user's attention. */
 @NullMarked
 final class Warnings {

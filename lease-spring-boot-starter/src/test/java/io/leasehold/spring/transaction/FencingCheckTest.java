@@ -1,18 +1,15 @@
 package io.leasehold.spring.transaction;
 
-import org.junit.jupiter.api.io.TempDir;
-import io.leasehold.LeaderLease;
-import java.nio.file.Path;
-import static org.awaitility.Awaitility.await;
-import io.leasehold.state.LeaderState;
-import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.spring.autoconfigure.CheckOutput;
 import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.spring.support.StarterAutoConfigurations;
+import io.leasehold.state.LeaderState;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -21,11 +18,13 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -37,6 +36,7 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** The startup log and {@code --lease.check} say "fenced" only after a check, and name the manager. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -159,8 +159,10 @@ class FencingCheckTest {
 
     @Test
     void anAnnotationWithoutAManagerIsReportedWithTheLeadersMethod(@TempDir Path directory, CapturedOutput log) {
-        ApplicationContextRunner runner =
-                withoutManager.withPropertyValues("lease.file.path=" + directory).withBean("service", Service.class).withBean("job", OrderApplication.Job.class);
+        ApplicationContextRunner runner = withoutManager
+                .withPropertyValues("lease.file.path=" + directory)
+                .withBean("service", Service.class)
+                .withBean("job", OrderApplication.Job.class);
         String[] finding = {"@Transactional has no effect", "Job.run of the bean 'job'", "Declare a transaction manager"
         };
 

@@ -1,11 +1,11 @@
 package io.leasehold.spring.internal.runtime;
 
-import org.springframework.util.ClassUtils;
-import java.util.List;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.jspecify.annotations.Nullable;
-import io.leasehold.state.StateStore;
 import io.leasehold.memory.MemoryStateStore;
+import io.leasehold.state.StateStore;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.util.ClassUtils;
 
 /** Recognizes a test of the application, to which advice for production doesn't apply. */
 public final class TestDetection {
@@ -20,7 +20,8 @@ public final class TestDetection {
         if (!isTest(beans.getBeanClassLoader())) {
             return false;
         }
-        List<StateStore> stores = beans.getBeanProvider(StateStore.class).stream().toList();
+        List<StateStore> stores =
+                beans.getBeanProvider(StateStore.class).stream().toList();
         return !stores.isEmpty() && stores.stream().allMatch(MemoryStateStore.class::isInstance);
     }
 }

@@ -1,6 +1,5 @@
 package io.leasehold.spring.internal.job;
 
-import org.springframework.beans.factory.annotation.Autowired;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
@@ -23,6 +22,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.Configurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;

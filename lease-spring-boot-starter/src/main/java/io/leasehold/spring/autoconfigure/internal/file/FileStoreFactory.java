@@ -1,10 +1,10 @@
 package io.leasehold.spring.autoconfigure.internal.file;
 
-import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.FileStores;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
@@ -52,12 +52,13 @@ public final class FileStoreFactory implements StoreFactory {
     public StateStore stateStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
         if (isStateInMemory(paths) && !paths.isOfInstance()) {
-            LOG.atLevel(inTest ? Level.INFO : Level.WARN).log(
-                    "Lease {}: {}, so its state is kept in memory and lost with this process",
-                    settings.name(),
-                    paths.isStateSet()
-                            ? paths.state() + ", from " + paths.stateProperty() + ", is missing in this test"
-                            : "no directory is set");
+            LOG.atLevel(inTest ? Level.INFO : Level.WARN)
+                    .log(
+                            "Lease {}: {}, so its state is kept in memory and lost with this process",
+                            settings.name(),
+                            paths.isStateSet()
+                                    ? paths.state() + ", from " + paths.stateProperty() + ", is missing in this test"
+                                    : "no directory is set");
         }
         return furtherStateStore(settings);
     }

@@ -1,10 +1,9 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
-import io.leasehold.spring.internal.runtime.TestDetection;
-import io.leasehold.state.StateStore;
-import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.TestDetection;
+import io.leasehold.state.StateStore;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,6 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
 
 /**
  * Finds the data sources whose statements would wait forever for a server that has gone silent. The lease has its own
@@ -39,7 +39,9 @@ public final class SocketTimeouts {
     /** Logs the {@link #warnings} on a worker. Creates no lazy bean. */
     public static void logLater(ConfigurableListableBeanFactory beans) {
         for (String name : beans.getBeanNamesForType(DataSource.class, false, false)) {
-            if (beans.containsSingleton(name) && beans.getBean(name) instanceof DataSource found && needsTimeout(name, beans)) {
+            if (beans.containsSingleton(name)
+                    && beans.getBean(name) instanceof DataSource found
+                    && needsTimeout(name, beans)) {
                 boolean unused = LeaseRuntime.SYSTEM.tryRun(
                         () -> check(name, () -> found).ifPresent(LOG::warn));
             }
