@@ -127,10 +127,10 @@ class RunbookTest {
         await().until(() -> !faults.reportFails.get());
         awaitReports(0);
         balancer.loseNextSuccess();
-        assertThat(succeed(command("reports.send")))
+        assertThat(succeed(RUNBOOK.code("shell", "reports.send")))
                 .contains("error: 409", "already", leader().status().holder());
         awaitReports(1);
-        assertThat(succeed(command("reports.send"))).contains("runs for");
+        assertThat(succeed(RUNBOOK.code("shell", "reports.send"))).contains("runs for");
         awaitReports(2);
     }
 
