@@ -304,7 +304,7 @@ class LeaderStreamTest {
     }
 
     @Test
-    void afterRepeatedFailuresAnotherInstanceTakesOver() {
+    void afterRepeatedFailuresAnotherInstanceTakesOver(CapturedOutput output) {
         CompletableFuture<Boolean> broken = new CompletableFuture<>();
         Source healthy = new Source();
         application()
@@ -320,6 +320,8 @@ class LeaderStreamTest {
                         awaitTakeover(standby);
                         assertThat(healthy.reading(0).epoch()).isEqualTo(2);
                         assertThat(listeners(failing).startFailures()).isGreaterThanOrEqualTo(5);
+                        await().untilAsserted(
+                                        () -> assertThat(output).contains("to other instances. Stream orders failed"));
                     });
                 });
     }
