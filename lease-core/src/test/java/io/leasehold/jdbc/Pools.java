@@ -18,7 +18,7 @@ final class Pools {
     }
 
     private static HikariDataSource open(TestDatabase database) {
-        HikariDataSource pool = database.newPool(config -> config.setPoolName(database.name()));
+        HikariDataSource pool = database.connect(config -> config.setPoolName(database.name()));
         try (Connection connection = pool.getConnection();
                 Statement statement = connection.createStatement()) {
             for (String sql : database.statements("lease", "lease_state")) {

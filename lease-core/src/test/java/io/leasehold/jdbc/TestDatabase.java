@@ -56,8 +56,13 @@ enum TestDatabase {
         };
     }
 
-    /** A pool of one's own, to be closed by the caller. */
+    /** A pool of one's own, to be closed by the caller. The tables are in place, whichever test runs first. */
     HikariDataSource newPool(Consumer<HikariConfig> settings) {
+        HikariDataSource unused = pool();
+        return connect(settings);
+    }
+
+    HikariDataSource connect(Consumer<HikariConfig> settings) {
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(url());
         config.setUsername(user());
