@@ -34,6 +34,7 @@ class ExplorerTest {
             Integer.getInteger("leasehold.explorer.states", SearchDepth.of(50_000, 2_000_000));
 
     @Test
+    @Tag("full")
     void everyRuleHoldsInEveryHistory() throws IOException {
         String schedule = System.getProperty("leasehold.explorer.schedule");
         if (schedule != null) {

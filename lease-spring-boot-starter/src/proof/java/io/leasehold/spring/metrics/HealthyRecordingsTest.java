@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** The recorded meters of healthy applications fire no alert. */
 @NullMarked
+@Tag("full")
 class HealthyRecordingsTest extends RecordedTest {
     private static final Set<String> OF_PARTITIONS = Set.of("Partitions", "Problems of partitions");
 
@@ -37,7 +38,6 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
-    @Tag("full")
     void aRollingDeployOfPartitionsIsQuietAndFillsTheirPanels() throws Exception {
         List<Target> old = start(2, site.withPartitions());
         incident();
@@ -51,7 +51,6 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
-    @Tag("full")
     void deploysThatAddAndRemoveAJobAreQuiet() throws Exception {
         List<Target> old = start(2, site.inMemory());
         incident();
@@ -76,7 +75,6 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
-    @Tag("full")
     void anApplicationThatIsScrapedAsTwoJobsIsQuiet() throws Exception {
         Target web = recorder.start("web", "web", site.inMemory(Report.class));
         start(1, site.inMemory(Report.class));
@@ -101,7 +99,6 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
-    @Tag("full")
     void aScrapeJobWithoutCandidatesForPartitionsIsQuiet() throws Exception {
         start(1, site.withPartitions());
         recorder.start("web", "web", site.withPartitions().andThen(NO_CANDIDATE));
@@ -113,7 +110,6 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
-    @Tag("full")
     void aLongNightlyJobWithItsOwnLimitIsQuiet() throws Exception {
         start(1, site.inMemory(Backup.class));
         recorder.run(minutes(20));
@@ -146,7 +142,6 @@ class HealthyRecordingsTest extends RecordedTest {
     }
 
     @Test
-    @Tag("full")
     void aShortOutageOfTheBrokerAndOfAStreamsSourceIsQuiet() throws Exception {
         start(2, site.inMemory(Queue.class, Feed.class));
         incident();

@@ -24,6 +24,7 @@ import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,6 +39,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** A nightly job on Spring's scheduling. The test sets the time, and decides in which order the instances reach it. */
+@Tag("full")
 class FromShedLockTest {
     private final TestClock clock = TestClock.stoppedAt(Instant.parse("2030-01-01T12:00:00Z"));
     private final Fleet fleet = new Fleet();

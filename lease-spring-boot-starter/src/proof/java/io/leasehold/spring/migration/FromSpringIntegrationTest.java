@@ -16,6 +16,7 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,6 +41,7 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.messaging.support.GenericMessage;
 
 /** One endpoint in the role {@code orders}. The old election uses a {@link JdbcLockRegistry}. */
+@Tag("full")
 class FromSpringIntegrationTest {
     private final Fleet fleet = new Fleet();
     private final CompletableFuture<Boolean> workMayEnd = new CompletableFuture<>();

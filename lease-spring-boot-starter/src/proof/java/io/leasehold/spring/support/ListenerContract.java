@@ -253,6 +253,7 @@ public abstract class ListenerContract {
     }
 
     @Test
+    @Tag("full")
     void aBrokerThatComesLateIsConsumedFrom() throws Exception {
         technology.stopBroker();
         ListeningReplica replica;
@@ -268,6 +269,7 @@ public abstract class ListenerContract {
     }
 
     @Test
+    @Tag("full")
     void aStopWhileAStartIsPendingStops() throws Exception {
         technology.stopBroker();
         ListeningReplica replica;

@@ -31,6 +31,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** The server ends the pooled connection of a job, as it does when it restarts. Each driver reports that differently. */
 @NullMarked
+@Tag("full")
 class JobRetriesOnServersTest {
     static class Nightly {
         private final Work work;
@@ -66,7 +67,6 @@ class JobRetriesOnServersTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Tag("full")
     void onMongoDbOnlyALostConnectionOfTheTransactionIsRetried(boolean inTransaction) {
         MongoReplicaSet server = MongoReplicaSet.shared();
         String name = MongoReplicaSet.newDatabase();
