@@ -47,7 +47,10 @@ record LeaderAction(LeaderLifecycle lifecycle, String target, Posted posted) {
         return switch (run.outcome()) {
             case STARTED -> Answer.accepted(job + " runs for " + run.time(), lifecycle.lease());
             case ALREADY_RUNNING -> Answer.of(job + " is already running, so nothing was started", lifecycle.lease());
-            case ALREADY_COMPLETED -> Answer.of(job + " has already completed for " + run.time(), lifecycle.lease());
+            case ALREADY_COMPLETED ->
+                Answer.of(
+                        job + " has already completed for " + run.time() + " or a later time, so nothing was started",
+                        lifecycle.lease());
         };
     }
 

@@ -216,6 +216,8 @@ class EndpointRequestsTest {
         assertAnswer(postToLeader(job, run), 202, "reports.send#2 runs for");
         application.context().getBean(ManualScheduler.class).runDue();
         assertAnswer(postToLeader(job, run), 200, "already completed");
+        // No run has happened for this earlier time, so the answer must not claim one.
+        assertAnswer(postToLeader(job, run.replace("2020", "2019")), 200, "2019-06-01T01:00:00Z or a later time");
         assertThat(postToLeader("/lease/invoices/-", "{\"action\":\"pause\",\"name\":\"shop/changes;eu\"}")
                         .body())
                 .contains("is paused");
