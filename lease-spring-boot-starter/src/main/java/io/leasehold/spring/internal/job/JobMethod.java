@@ -26,6 +26,11 @@ public record JobMethod(
         @Nullable Duration catchUp,
         CallLimit limit) {
     String name() {
+        return nameOf(beanName, method);
+    }
+
+    /** The name by which meters, logs and requests know a bean's method. */
+    public static String nameOf(String beanName, Method method) {
         return (ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName)
                 + "." + method.getName();
     }

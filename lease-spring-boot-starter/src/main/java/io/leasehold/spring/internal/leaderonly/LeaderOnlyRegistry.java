@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.internal.Accessor;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.JobMethod;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
 import io.leasehold.spring.internal.leaderonly.MessageSources.Follower;
 import io.leasehold.spring.internal.listener.AsyncListeners;
@@ -22,6 +23,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /** The {@link LeaderOnly} methods of an application context, and the containers that deliver messages to them. Thread-safe. */
 public final class LeaderOnlyRegistry {
@@ -84,7 +86,9 @@ public final class LeaderOnlyRegistry {
     public List<String> methodsOf(LeaseWork lease) {
         return methods.keySet().stream()
                 .filter(method -> lease.equals(leases.resolve(method)))
-                .map(LeaderOnlyMethod::shortName)
+                .flatMap(method -> annotatedBeans.stream()
+                        .filter(bean -> ClassUtils.getUserClass(bean.type()).equals(method.type()))
+                        .map(bean -> JobMethod.nameOf(bean.name(), method.method())))
                 .toList();
     }
 

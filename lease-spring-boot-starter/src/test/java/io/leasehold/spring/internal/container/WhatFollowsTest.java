@@ -99,13 +99,13 @@ class WhatFollowsTest {
 
     @Test
     void ofAnAnnotatedClassTheListenersAndScheduledMethodsFollow(CapturedOutput output) {
-        standby.withBean(Everywhere.class).withBean(AllWork.class).run(context -> {
+        standby.withBean(Everywhere.class).withBean("feed", AllWork.class).run(context -> {
             assertThat(running(context.getBean(JmsListenerEndpointRegistry.class)))
                     .containsExactly("audit");
             AllWork work = context.getBean(AllWork.class);
             work.poll();
             assertThat(work.calls()).isZero();
-            assertThat(output).contains("Only the leader of orders runs [WhatFollowsTest.AllWork.poll, all]");
+            assertThat(output).contains("Only the leader of orders runs [all, feed.poll]");
         });
     }
 
