@@ -58,7 +58,7 @@ public final class FileStoreFactory implements StoreFactory {
                             settings.name(),
                             paths.isStateSet()
                                     ? paths.state() + ", from " + paths.stateProperty() + ", is missing in this test"
-                                    : "no store is set");
+                                    : "it has no state store");
         }
         return furtherStateStore(settings);
     }
