@@ -61,7 +61,9 @@ class SingleInstanceTest {
             context.getBean(LeaderState.class).commit("a", "1");
             assertThat(context.getBean(StateStore.class).location()).isEqualTo("memory");
         });
-        assertThat(output).containsOnlyOnce("kept in memory and lost with this process");
+        assertThat(output)
+                .containsOnlyOnce("kept in memory and lost with this process")
+                .contains("it has no state store");
     }
 
     @Test
