@@ -29,7 +29,7 @@ public record JobMethod(
         return nameOf(beanName, method);
     }
 
-    /** The name by which meters, logs and requests know a bean's method. */
+    /** Returns {@code <bean name>.<method>}, which identifies a job in meters, logs and requests. */
     public static String nameOf(String beanName, Method method) {
         return (ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName)
                 + "." + method.getName();
