@@ -14,7 +14,9 @@ public enum Release {
     /** The first that keeps renewing while its work finishes. It writes format 2. */
     PLANNED_STOPS("faf50a3"),
     /** The first with typed checkpoints and the Pub/Sub container. It writes format 2. */
-    TYPED_CHECKPOINTS("5424208");
+    TYPED_CHECKPOINTS("5424208"),
+    /** The first with pauses and requested runs. It writes format 2. */
+    PAUSES("e2324a7");
 
     private final String commit;
 

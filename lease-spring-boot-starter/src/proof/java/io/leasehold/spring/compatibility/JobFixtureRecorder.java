@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Records the missing fixtures of {@link JobRecordsTest} by running the released jars. It is not part of the build. */
+/** Records the missing fixtures of {@link JobRecordsTest} and {@link PausesTest} by running the released jars. It is not part of the build. */
 class JobFixtureRecorder {
 
     @ParameterizedTest
@@ -28,6 +28,20 @@ class JobFixtureRecorder {
                 .as("one event and four runs")
                 .hasSize(5);
 
+        write(file, directory);
+    }
+
+    @ParameterizedTest
+    @MethodSource("io.leasehold.spring.compatibility.PausesTest#releases")
+    void recordMissingPauses(Release release, @TempDir Path directory) throws Exception {
+        Path file = Path.of("src/proof/resources" + Fixture.resource(release.commit(), PausesTest.FIXTURE));
+        if (Files.notExists(file)) {
+            PausesTest.run(Build.of(release), directory, "01 00:00", PausesTest::operate);
+            write(file, directory);
+        }
+    }
+
+    private static void write(Path file, Path directory) throws Exception {
         Map<String, String> contents = new FileStorage(JobRecordsTest.leases(directory)).dump();
         Files.createDirectories(requireNonNull(file.getParent()));
         Files.writeString(

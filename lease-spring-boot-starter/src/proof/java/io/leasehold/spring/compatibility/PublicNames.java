@@ -3,6 +3,7 @@ package io.leasehold.spring.compatibility;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.ManualScheduler;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -85,7 +86,8 @@ final class PublicNames {
                         loader.loadClass(OrderApplication.class.getName()),
                         loader.loadClass(OrderApplication.FailingHandler.class.getName()))
                 .withBean("taskScheduler", ManualScheduler.class, () -> new ManualScheduler(Instant.EPOCH))
-                .withPropertyValues("lease.leases.outbox.renew-interval=100ms");
+                .withBean("queue", FakeContainer.class, () -> new FakeContainer("queue"))
+                .withPropertyValues("lease.leases.orders.listeners=queue", "lease.leases.outbox.renew-interval=100ms");
     }
 
     private static WebApplicationContextRunner application(Path leases) {

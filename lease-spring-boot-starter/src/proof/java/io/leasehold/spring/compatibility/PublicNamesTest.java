@@ -76,6 +76,8 @@ class PublicNamesTest {
     void theMetersOfRunningWorkAreCompared() throws Exception {
         assertThat(String.join("\n", namesOf(Release.TYPED_CHECKPOINTS)))
                 .contains("meter lease.stream.event TIMER", "meter lease.calls.hanging ", "meter lease.job.running ");
+        assertThat(String.join("\n", namesOf(Release.PAUSES)))
+                .contains("meter lease.paused ", "meter lease.messages.handled ", "meter lease.messages.failed ");
     }
 
     private static Set<String> namesOf(Release release) throws Exception {
