@@ -11,6 +11,9 @@ import java.time.Duration;
  * leader begins. If a listener throws, the others are still called. Its work may continue, so the lease expires instead
  * of being released.
  *
+ * <p>{@link io.leasehold.LeaderLease#isHeld()} stays true while the work drains, unless the lease is already lost. Stop
+ * your work on this event, whatever that method returns.
+ *
  * @param name the lease's name
  * @param epoch the number of the term that ends
  * @param reason why it ends

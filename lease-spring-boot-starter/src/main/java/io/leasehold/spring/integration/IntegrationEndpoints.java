@@ -1,6 +1,5 @@
 package io.leasehold.spring.integration;
 
-import io.leasehold.LeaderLease;
 import io.leasehold.spring.internal.listener.ListenerNames;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +23,11 @@ final class IntegrationEndpoints extends EndpointGroup {
 
     private final ApplicationEventPublisher events;
     private final String role;
+    private final Context leaderContext = new LeaseContext();
     private volatile boolean granted;
+
+    /** Outlasts {@link #granted} until the last message has finished, because its handler may ask the context. */
+    private volatile boolean active;
 
     IntegrationEndpoints(String role, AbstractEndpoint first, ApplicationContext context) {
         super(ListenerNames.ROLE + role, first, true, context);
@@ -39,9 +42,10 @@ final class IntegrationEndpoints extends EndpointGroup {
 
     @Override
     protected void start() {
+        active = true;
         super.start();
         granted = true;
-        publish(new OnGrantedEvent(this, new LeaseContext(lease(), role), role));
+        publish(new OnGrantedEvent(this, leaderContext, role));
     }
 
     @Override
@@ -50,7 +54,8 @@ final class IntegrationEndpoints extends EndpointGroup {
         granted = false;
         super.stop(() -> {
             if (revoked) {
-                publish(new OnRevokedEvent(this, new LeaseContext(lease(), role), role));
+                active = false;
+                publish(new OnRevokedEvent(this, leaderContext, role));
             }
             whenStopped.run();
         });
@@ -65,22 +70,27 @@ final class IntegrationEndpoints extends EndpointGroup {
     }
 
     /** The leader context that an event passes to its listeners. */
-    private record LeaseContext(LeaderLease lease, String role) implements Context {
+    private final class LeaseContext implements Context {
 
         @Override
         public boolean isLeader() {
-            return lease.isHeld();
+            return active && lease().isHeld();
         }
 
         /** Steps down without waiting for the work to stop. */
         @Override
         public void yield() {
-            lease.stepDown();
+            lease().stepDown();
         }
 
         @Override
         public String getRole() {
             return role;
+        }
+
+        @Override
+        public String toString() {
+            return "LeaseContext[role=" + role + "]";
         }
     }
 }

@@ -144,6 +144,33 @@ class IntegrationEndpointsTest {
     }
 
     @Test
+    void theContextLeadsUntilTheRoleIsRevoked() {
+        CountDownLatch proceed = new CountDownLatch(1);
+        work = text -> join(proceed);
+        try (Replica replica = start("orders")) {
+            Events events = replica.context().getBean(Events.class);
+            await().until(() -> events.last != null);
+            var granted = Objects.requireNonNull(events.last).getContext();
+            CompletableFuture<List<Boolean>> whenRevoked = new CompletableFuture<>();
+            events.onRevoked = () -> whenRevoked.complete(List.of(
+                    granted.isLeader(),
+                    Objects.requireNonNull(events.last).getContext().isLeader()));
+            CompletableFuture<Void> emitted =
+                    CompletableFuture.runAsync(() -> feed(replica).emit("slow"));
+            await().until(() -> replica.listeners().inFlight() == 1);
+
+            replica.lease().stepDown();
+            await().until(() -> !feed(replica).isRunning());
+            boolean duringTheLastMessage = granted.isLeader();
+            proceed.countDown();
+            emitted.join();
+
+            assertThat(duringTheLastMessage).isTrue();
+            assertThat(whenRevoked.join()).containsExactly(false, false);
+        }
+    }
+
+    @Test
     void aMessageInFlightIsWaitedForBeforeTheRelease() {
         CountDownLatch proceed = new CountDownLatch(1);
         work = text -> join(proceed);
