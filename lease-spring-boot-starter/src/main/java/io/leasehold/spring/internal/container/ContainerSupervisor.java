@@ -73,6 +73,9 @@ final class ContainerSupervisor {
     private CompletableFuture<Void> start = CompletableFuture.completedFuture(null);
     private @Nullable String loggedCause;
 
+    /** The number of handled messages at a restart whose outcome hasn't been logged yet. */
+    private @Nullable Long handledAtRestart;
+
     ContainerSupervisor(ManagedContainer container, Setup setup) {
         this.container = container;
         this.streak = container.streak();
@@ -229,6 +232,7 @@ final class ContainerSupervisor {
         cancelAlarm();
         Throwable thrown = start.handle((done, failure) -> failure).join();
         if (thrown == null) {
+            handledAtRestart = streak.failure() == null ? null : container.handledMessages();
             runs();
             started.complete(null);
         } else {
@@ -238,11 +242,27 @@ final class ContainerSupervisor {
     }
 
     private void runs() {
-        if (streak.failure() != null) {
-            LOG.info("Lease {}: listener {} runs again", setup.term.name(), container.name());
-        }
         streak.runsAgain();
         enter(State.RUNNING);
+    }
+
+    /** A start that returns proves nothing, because a client may subscribe in the background. */
+    private void checkRecovery() {
+        if (handledAtRestart != null && container.handledMessages() > handledAtRestart) {
+            logRecovery("runs again");
+        }
+        if (hasLasted(1)) {
+            if (handledAtRestart != null) {
+                logRecovery("has reported no further failure for " + LeaseClock.seconds(ttlNs));
+            }
+            streak.reset();
+            loggedCause = null;
+        }
+    }
+
+    private void logRecovery(String evidence) {
+        handledAtRestart = null;
+        LOG.info("Lease {}: listener {} {}", setup.term.name(), container.name(), evidence);
     }
 
     private void check() {
@@ -258,12 +278,12 @@ final class ContainerSupervisor {
             keepsFailing(State.HANDLER_FAILS, handlerFailure);
         } else if (streak.failure() != null) {
             // After a successful start, only a lost connection or a failing handler leaves a failure behind.
+            logRecovery("runs again");
             runs();
         } else if (state != State.RUNNING) {
             enter(State.RUNNING);
-        } else if (hasLasted(1)) {
-            streak.reset();
-            loggedCause = null;
+        } else {
+            checkRecovery();
         }
     }
 

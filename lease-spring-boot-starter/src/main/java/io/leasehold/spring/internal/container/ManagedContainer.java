@@ -92,6 +92,10 @@ final class ManagedContainer {
         return container.handlerFailure();
     }
 
+    long handledMessages() {
+        return container.gate().counts().handled();
+    }
+
     long finishedMessages() {
         MessageCounts counts = container.gate().counts();
         return counts.handled() + counts.failed();

@@ -100,6 +100,37 @@ class ContainerSupervisorTest {
     }
 
     @Test
+    void aRestartIsARecoveryOnlyAfterAMessage(CapturedOutput log) {
+        start();
+        Internals.adapterOf(reporting).gate().counts().countHandled();
+        breakDown();
+        pollAfter(1000);
+        pollAfter(1);
+        assertThat(container.isRunning()).isTrue();
+        assertThat(log).doesNotContain("runs again");
+
+        Internals.adapterOf(reporting).gate().counts().countHandled();
+        pollAfter(1);
+        pollAfter(1);
+
+        assertThat(log.getAll()).containsOnlyOnce("listener feed runs again");
+    }
+
+    @Test
+    void aQuietRestartIsReportedAfterATtlWithoutAFailure(CapturedOutput log) {
+        start();
+        breakDown();
+        pollAfter(1000);
+        pollAfter(SETTINGS.ttl().toMillis() - 1);
+        assertThat(log).doesNotContain("no further failure");
+
+        pollAfter(1);
+        pollAfter(1);
+
+        assertThat(log.getAll()).containsOnlyOnce("no further failure").doesNotContain("runs again");
+    }
+
+    @Test
     void failuresAreForgottenAfterATtlWithoutOne() {
         start();
         for (int i = 0; i < 5; i++) {
