@@ -20,8 +20,9 @@ final class SkippedCalls {
         method.requireSkippable();
         if (!scheduled && warnedOfStandby.add(method)) {
             LOG.warn(
-                    "The @LeaderOnly method {} was skipped, because this instance isn't the active leader of '{}'. The"
-                            + " call is lost unless the leader makes it too. Call it from a @LeaderOnly job or listener, a"
+                    "The @LeaderOnly method {} was skipped, because this instance isn't the active leader of '{}'. That"
+                            + " is expected if every instance makes the call, as with a task that each one schedules at run"
+                            + " time. The call isn't passed to the leader, so otherwise make it from a @LeaderOnly job or listener, a"
                             + " task wrapped with ListenerContainer.partOfWork, or a listener of LeadershipAcquired. This"
                             + " is logged once for each method",
                     method,

@@ -16,11 +16,13 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.HandlerSources;
 import io.leasehold.spring.support.FakeContainer;
+import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import jakarta.jms.Message;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -67,6 +69,20 @@ class SkippedCallsTest {
         other.start();
         await().until(other::isHeld);
         return runner;
+    }
+
+    @Test
+    void aTaskThatEveryInstanceSchedulesIsNotReportedAsLost(CapturedOutput log) {
+        standby().withBean(Service.class).run(context -> {
+            ManualScheduler scheduler = new ManualScheduler(Instant.EPOCH);
+            var unused = scheduler.schedule(() -> context.getBean(Service.class).call(() -> {}), Instant.EPOCH);
+
+            scheduler.runDue();
+
+            assertThat(log)
+                    .contains("was skipped", "expected if every instance")
+                    .doesNotContain("is lost");
+        });
     }
 
     @Test
