@@ -233,7 +233,7 @@ public record LeaseSettings(
             throw Refusals.setting(
                     setting,
                     value.toString(),
-                    "it must be between " + least + " and " + LONGEST.toDays() + " days",
+                    "it must be between " + least.toMillis() + " ms and " + LONGEST.toDays() + " days",
                     "Write a duration with its unit, such as 30s or 500ms.");
         }
         if (!value.isZero() && value.compareTo(SHORTEST) < 0) {

@@ -129,7 +129,7 @@ class LeaseSettingsTest {
                     assertThat(e.action()).contains("with its unit");
                 })
                 .hasMessageStartingWith(setting.text + " is " + value + ": ")
-                .hasMessageMatching(".*(between PT.* and 365 days|below a millisecond).*");
+                .hasMessageMatching(".*(between [01] ms and 365 days|below a millisecond).*");
     }
 
     @ParameterizedTest

@@ -182,7 +182,9 @@ record LeaseSpec(
             written = ownWritten;
         }
         String asWritten = written == null ? " is not set, and its default" : ", set to '" + written + "',";
+        // A number without a unit is bound as nanoseconds, so the parsed duration would only confuse.
+        String problem = written == null ? e.problem() : e.problem().replaceFirst("^[a-z-]+ is PT\\S+: ", "");
         return new LeaseConfigurationException(
-                "The property " + property + asWritten + " is invalid: " + e.problem(), e.action(), e);
+                "The property " + property + asWritten + " is invalid: " + problem, e.action(), e);
     }
 }

@@ -60,6 +60,7 @@ class FailureAnalysisTest {
         assertThat(output)
                 .contains("APPLICATION FAILED TO START")
                 .contains("The property " + property + ", set to '" + value + "', is invalid: ")
+                .doesNotContain(" is PT", "PT0.001S")
                 .containsPattern("Action:\\s+\\w+");
     }
 
