@@ -31,6 +31,13 @@ public final class Causes {
         return root(failure).getClass().getName();
     }
 
+    /** The first line of a message, for use within a sentence. Drivers add lines with a position or the statement. */
+    public static String summary(Throwable failure) {
+        String line =
+                String.valueOf(failure.getMessage()).strip().lines().findFirst().orElse("");
+        return line.replaceFirst("(; SQL statement:|\\.)$", "");
+    }
+
     /** Whether the exception or one of its causes has this type. */
     public static boolean include(Throwable failure, Class<? extends Throwable> type) {
         return of(failure).stream().anyMatch(type::isInstance);

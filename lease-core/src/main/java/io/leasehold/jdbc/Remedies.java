@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.internal.sql.SqlFailure;
 import java.sql.SQLException;
@@ -38,7 +39,7 @@ final class Remedies {
                 kind == SqlFailure.NO_TABLE || kind == SqlFailure.OTHER_COLUMNS || kind == SqlFailure.DENIED;
         if (isMisconfiguration && advice != null) {
             throw Refusals.store(
-                    "The table cannot be used for " + what + ": " + failure.getMessage() + ".", advice, failure);
+                    "The table cannot be used for " + what + ": " + Causes.summary(failure) + ".", advice, failure);
         }
     }
 

@@ -137,6 +137,7 @@ class DatabaseFailuresTest {
             StateStore states = new JdbcStores(database.pool(), ownTables).state(name);
             assertThatThrownBy(store::read)
                     .hasMessageContaining("There is no table l" + suffix)
+                    .hasMessageNotContainingAny("?", "Position:", "SQL statement")
                     .hasMessageContaining("schema-<database>.sql");
             assertThatThrownBy(store::check).isInstanceOf(LeaseConfigurationException.class);
             assertThatThrownBy(states::check).isInstanceOf(LeaseConfigurationException.class);

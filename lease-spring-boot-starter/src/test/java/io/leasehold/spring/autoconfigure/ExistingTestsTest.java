@@ -106,7 +106,8 @@ class ExistingTestsTest {
                 .withPropertyValues("lease.jdbc.initialize-schema=never")
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasMessageContainingAll("There is no table leaders", "In a test, set lease.store=none"));
+                        .hasMessageContainingAll("There is no table leaders", "In a test, set lease.store=none")
+                        .hasMessageNotContainingAny("?", "SQL statement"));
     }
 
     @ParameterizedTest

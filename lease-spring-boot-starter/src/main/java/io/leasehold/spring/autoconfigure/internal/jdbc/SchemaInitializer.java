@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.store.LeaseConfigurationException;
 import java.nio.charset.StandardCharsets;
@@ -70,7 +71,7 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
         return new LeaseConfigurationException(
                 "lease.jdbc.initialize-schema is " + mode.name().toLowerCase(Locale.ROOT) + ", but the tables "
                         + tables.leases() + " and " + tables.states() + " can't be created or migrated: "
-                        + cause.getMessage(),
+                        + Causes.summary(cause) + ".",
                 "Let the database user create and alter these tables. Or run a script of the library's jar as a"
                         + " privileged user: io/leasehold/jdbc/schema-<database>.sql for a missing table, or"
                         + " migrate-1-to-2-<database>.sql for a table of an earlier release. The application's user"
