@@ -56,6 +56,10 @@ class OrderMessagesTest {
                     assertThat(pubSub.open()).isEmpty();
                     assertThat(pubSub.deliver("orders", TEA)).isEqualTo("nack");
                     assertThat(saved).containsExactly(new Order(1, "tea"));
+                    assertThat(output.getOut().lines().filter(line -> line.contains("the listener containers")))
+                            .satisfiesExactly(
+                                    line -> assertThat(line).contains("INFO", "starting", "[orders]"),
+                                    line -> assertThat(line).contains("INFO", "stopping", "[orders]"));
                 });
         assertThat(Warnings.in(output)).isEmpty();
     }

@@ -167,6 +167,12 @@ public final class ContainerGroup implements MessageGate.Group {
         withSupervisor(current -> current.add(added));
     }
 
+    /** Omits the streams. Doesn't call the containers, which might block. */
+    List<String> unpausedListeners() {
+        return names(container ->
+                container.stream().findAny().isEmpty() && !admission.pauses().includes(container.name()));
+    }
+
     Collection<ManagedContainer> containers() {
         return containers.values();
     }

@@ -76,6 +76,9 @@ public final class ManagedLease {
     private volatile @Nullable Lease surrendered;
     private long acquiredNs;
 
+    /** False if the latest term began to end during its preparation. */
+    private boolean startsContainers;
+
     public ManagedLease(
             LeaderLease lease,
             List<String> listenerNames,
@@ -237,12 +240,22 @@ public final class ManagedLease {
                 calls().run("a listener of LeadershipAcquired", () -> events.publish(event));
             });
             jobs.onTerm(term);
+            startsContainers = !term.isSurrendering();
+            logContainers(term, "starting");
             group.startAll(term, onListenerStop);
         });
     }
 
+    private void logContainers(Lease term, String action) {
+        List<String> names = group.unpausedListeners();
+        if (startsContainers && !names.isEmpty()) {
+            LOG.info("Lease {}, epoch {}: {} the listener containers {}", name(), term.epoch(), action, names);
+        }
+    }
+
     public void onSurrendered(Lease term, SurrenderReason reason) {
         group.beginStop();
+        logContainers(term, "stopping");
         jobs.onTerm(null);
         surrendered = term;
         Duration held = Duration.ofNanos(runtime.nowNs() - acquiredNs);
