@@ -128,6 +128,15 @@ public final class RunningCalls {
         return calls.isEmpty();
     }
 
+    /** The names of the running calls, each once. */
+    public List<String> names() {
+        return calls.stream()
+                .map(call -> call.subject.toString())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     /** Whether at least one call hangs, and no healthy call has reached this age. */
     public boolean allHang(long ageNs) {
         return hanging() > 0 && calls.stream().allMatch(call -> call.ageNs() < ageNs || call.hangs());

@@ -13,6 +13,7 @@ import io.leasehold.spring.internal.stream.StreamStatus;
 import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.work.TermPreparation;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -297,6 +298,21 @@ public final class ContainerGroup implements MessageGate.Group {
         containers.values().forEach(ManagedContainer::awaitQuiet);
         // Last, because a message can leave calls behind.
         admission.awaitCalls(StopTimeouts.queuedCall(lease.settings()));
+    }
+
+    /** Logs once what a slow stop waits for. Doesn't call the containers, which might block. */
+    void logIfSlow(Lease ending) {
+        List<String> awaited = new ArrayList<>(admission.calls().names());
+        names(container -> container.isStopping() && !container.hasMessages())
+                .forEach(name -> awaited.add("the container " + name));
+        if (ending.isHeld() && !awaited.isEmpty() && progress.becomesSlow()) {
+            LOG.info(
+                    "Lease {}, epoch {}: the stop is waiting for {}. Any other work of this lease waits too, on all"
+                            + " instances, so long work is best kept on a lease of its own",
+                    ending.name(),
+                    ending.epoch(),
+                    awaited);
+        }
     }
 
     /** Warns once if the stop is overdue. Doesn't call the containers, which might block. */

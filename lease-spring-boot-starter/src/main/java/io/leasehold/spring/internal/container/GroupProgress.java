@@ -8,10 +8,13 @@ import java.time.Duration;
 
 /** The stage of a {@link ContainerGroup}. Thread-safe. */
 final class GroupProgress {
+    private static final Duration SLOW_STOP = Duration.ofSeconds(5);
+
     private final Duration drainTimeout;
     private final LeaseRuntime runtime;
     private volatile Stage stage = Stage.HELD_BACK;
     private volatile long sinceNs;
+    private boolean slow;
 
     GroupProgress(Duration drainTimeout, LeaseRuntime runtime) {
         this.runtime = runtime;
@@ -21,7 +24,15 @@ final class GroupProgress {
 
     synchronized void enter(Stage next) {
         stage = next;
+        slow = false;
         sinceNs = runtime.nowNs();
+    }
+
+    /** Returns true once for each stop that takes more than a few seconds. */
+    synchronized boolean becomesSlow() {
+        boolean wasSlow = slow;
+        slow = stage == Stage.STOPPING && since().compareTo(SLOW_STOP) >= 0;
+        return slow && !wasSlow;
     }
 
     /** Returns true once for each stop that the lease is no longer renewed for. After its term, a stop gets the drain timeout. */

@@ -336,6 +336,7 @@ public final class ManagedLease {
     void poll() {
         Lease ended = surrendered;
         if (ended != null) {
+            group.logIfSlow(ended);
             group.warnIfOverdue(ended);
         }
         // No event follows a restore from a process snapshot, or the end of an overdue stop.

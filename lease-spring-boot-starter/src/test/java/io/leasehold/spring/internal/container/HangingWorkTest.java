@@ -117,6 +117,29 @@ class HangingWorkTest {
         assertThat(log).contains("no longer hangs");
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void aSlowStopSaysOnceWhatItWaitsFor(Work work, CapturedOutput log) {
+        Replica replica = start(context -> {});
+        CompletableFuture<Void> done = inBackground(() -> perform(work, replica, this::waitForTheServer));
+        replica.lease().stepDown();
+        await().until(() -> replica.events().published().size() == 2);
+
+        clock.advance(Duration.ofSeconds(4));
+        managed(replica).poll();
+        assertThat(log).doesNotContain("the stop is waiting");
+
+        clock.advanceUntil(SECOND, () -> log.getAll().contains("the stop is waiting"));
+        clock.advance(Duration.ofSeconds(10));
+        managed(replica).poll();
+        assertThat(log.getAll().lines().filter(line -> line.contains("the stop is waiting")))
+                .singleElement()
+                .asString()
+                .contains(work.named.replace(" hasn't", ""), "other work of this lease waits too");
+        released.complete(true);
+        done.join();
+    }
+
     @Test
     void aMessageWhoseFutureNeverCompletesIsReported(CapturedOutput log) {
         start(context -> {});
