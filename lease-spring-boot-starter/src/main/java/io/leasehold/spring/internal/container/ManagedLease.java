@@ -346,5 +346,6 @@ public final class ManagedLease {
         calls().warnOfHanging();
         group.offerIfDue();
         jobs.writeRecordsOn(runtime.workers());
+        jobs.controls().values().forEach(LeaseJobs.Control::warnOfLongWait);
     }
 }

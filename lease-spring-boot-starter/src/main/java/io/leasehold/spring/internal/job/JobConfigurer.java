@@ -6,15 +6,20 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.scheduling.SchedulingAwareRunnable;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.scheduling.config.Task;
+import org.springframework.scheduling.config.TaskExecutionOutcome;
 import org.springframework.util.StringValueResolver;
 
 /**
@@ -109,9 +114,36 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private synchronized void install() {
         TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
         if (registrar != null && scheduler != null && (hasJobs || oneTime.hasLeaderOnly()) && !installed) {
-            registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, oneTime, records));
+            registrar.setTaskScheduler(
+                    new JobScheduler(scheduler, this::methodOf, this::runningBeside, oneTime, records));
             installed = true;
         }
+    }
+
+    /** The names of the running tasks that have the same scheduler as this one, whether or not they are jobs. */
+    private synchronized List<String> runningBeside(Runnable waiting) {
+        return Stream.ofNullable(registrar)
+                .flatMap(known -> Stream.of(
+                        known.getCronTaskList(),
+                        known.getFixedRateTaskList(),
+                        known.getFixedDelayTaskList(),
+                        known.getTriggerTaskList()))
+                .<Task>flatMap(List::stream)
+                .filter(task -> task.getLastExecutionOutcome().status() == TaskExecutionOutcome.Status.STARTED)
+                .filter(task -> schedulerOf(task.getRunnable()).equals(schedulerOf(waiting)))
+                .map(task -> nameOf(task.toString()))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static String schedulerOf(Runnable task) {
+        return task instanceof SchedulingAwareRunnable aware ? Objects.toString(aware.getQualifier(), "") : "";
+    }
+
+    private String nameOf(String task) {
+        List<MethodSchedules> known = byTask.getOrDefault(task, List.of());
+        return known.size() == 1 ? known.get(0).method().name() : task;
     }
 
     /** Several beans can share a method. Spring schedules them in the order in which they were created. */

@@ -184,6 +184,11 @@ final class JobControl implements LeaseJobs.Control {
         }
     }
 
+    @Override
+    public void warnOfLongWait() {
+        task.warnOfLongWait(history.name(), !isPaused() && future.isDue());
+    }
+
     private void submit(ScheduledRun run) {
         Future<?> unused = scheduler.schedule(
                 task.forScheduler(() -> {

@@ -50,6 +50,11 @@ final class JobFuture extends CompletableFuture<Void> implements ScheduledFuture
         return next.get();
     }
 
+    /** Whether the time of the task in the scheduler has passed. That remains true while the task runs. */
+    boolean isDue() {
+        return pending instanceof ScheduledFuture<?> task && !task.isDone() && task.getDelay(TimeUnit.MILLISECONDS) < 0;
+    }
+
     @Override
     public boolean cancel(boolean mayInterruptIfRunning) {
         boolean cancelled = super.cancel(mayInterruptIfRunning);

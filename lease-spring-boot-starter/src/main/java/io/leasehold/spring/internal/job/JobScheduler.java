@@ -5,6 +5,7 @@ import io.leasehold.spring.internal.work.LeaseWork;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -24,6 +25,7 @@ final class JobScheduler implements TaskScheduler {
 
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
+    private final Function<Runnable, List<String>> runningBeside;
     private final OneTimeJobs oneTime;
     private final boolean records;
 
@@ -31,10 +33,12 @@ final class JobScheduler implements TaskScheduler {
     JobScheduler(
             TaskScheduler delegate,
             BiFunction<Runnable, Object, @Nullable MethodSchedules> methods,
+            Function<Runnable, List<String>> runningBeside,
             OneTimeJobs oneTime,
             boolean records) {
         this.delegate = delegate;
         this.methods = methods;
+        this.runningBeside = runningBeside;
         this.oneTime = oneTime;
         this.records = records;
     }
@@ -112,7 +116,8 @@ final class JobScheduler implements TaskScheduler {
             Function<Parts, ScheduledJob> withoutCatchUp) {
         JobMethod method = schedules.method();
         LeaseWork lease = Objects.requireNonNull(method.lease()).get();
-        JobTask task = new JobTask(springTask, method, lease);
+        JobTask task =
+                new JobTask(springTask, method, lease, new ThreadWait(lease, () -> runningBeside.apply(springTask)));
         Clock clock = clockOf(task);
         Schedule schedule = times.apply(clock);
         Duration catchUp = method.catchUp();

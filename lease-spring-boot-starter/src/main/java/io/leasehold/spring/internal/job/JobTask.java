@@ -23,11 +23,13 @@ final class JobTask {
     private final Runnable task;
     private final JobMethod job;
     private final LeaseWork lease;
+    private final ThreadWait threadWait;
 
-    JobTask(Runnable task, JobMethod job, LeaseWork lease) {
+    JobTask(Runnable task, JobMethod job, LeaseWork lease, ThreadWait threadWait) {
         this.task = task;
         this.job = job;
         this.lease = lease;
+        this.threadWait = threadWait;
         advise(job);
     }
 
@@ -117,7 +119,12 @@ final class JobTask {
 
     /** @param isSpent whether the action no longer calls the method */
     Runnable forScheduler(Runnable action, BooleanSupplier isSpent) {
-        return new JobRunnable(job, task, () -> isStandby() || isSpent.getAsBoolean(), action);
+        return new JobRunnable(job, task, () -> isStandby() || isSpent.getAsBoolean(), () -> threadWait.run(action));
+    }
+
+    /** A free thread wouldn't help on a standby, or while the method is running. */
+    void warnOfLongWait(String name, boolean due) {
+        threadWait.poll(name, due && !isStandby() && endOfRunningCall() == null);
     }
 
     private static final class ScheduledCalls extends StaticMethodMatcherPointcutAdvisor {

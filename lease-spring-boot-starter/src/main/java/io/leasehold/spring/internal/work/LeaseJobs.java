@@ -44,6 +44,9 @@ public final class LeaseJobs {
         /** To be called at the end of a term, which drops a requested run that is still queued. */
         void warnOfDroppedRequest();
 
+        /** Warns if the job gets no thread from its scheduler. To be called periodically. */
+        void warnOfLongWait();
+
         Details details();
     }
 
