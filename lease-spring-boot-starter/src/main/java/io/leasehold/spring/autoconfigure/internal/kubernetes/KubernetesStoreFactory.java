@@ -121,7 +121,9 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
             throw new LeaseConfigurationException(
                     "lease.kubernetes.name is set together with " + (spread ? "lease.spread" : "lease.leases")
                             + ", but several leases cannot share one object.",
-                    "Remove it. Each object is then named after its lease.");
+                    "Remove it. Each object is then named after its lease. If the lease is in use, name it '"
+                            + objectName + "' in " + (namedLeases ? "lease.leases" : "lease.name")
+                            + ", or old and new instances would both lead.");
         }
         return objectName;
     }
