@@ -9,7 +9,9 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
@@ -20,11 +22,16 @@ final class ConfiguredStores implements LeaseStores {
     private final Map<String, StoreFactory> factories = new HashMap<>();
     private final boolean isChosen;
     private final StoreAdvice advice;
+    private final @Nullable String defaultName;
+
+    /** By name. It lacks the leases whose store is a bean of the application. */
+    private final Map<String, LeaseStore> checkedLeases = new ConcurrentHashMap<>();
 
     ConfiguredStores(
             LeaseProperties properties, Environment environment, Stream<StoreFactory> factories, StoreAdvice advice) {
         this.properties = properties;
         this.advice = advice;
+        this.defaultName = LeaseSpec.single(properties, environment).name();
         this.isChosen = Binder.get(environment).bind("lease.store", Store.class).isBound()
                 || StringUtils.hasText(properties.file().path())
                 || properties.leases().values().stream()
@@ -34,12 +41,36 @@ final class ConfiguredStores implements LeaseStores {
 
     @Override
     public LeaseStore leaseStore(LeaseSettings settings) {
-        return leaseFactory().leaseStore(settings);
+        LeaseStore lease = leaseFactory().leaseStore(settings);
+        ChangeCheck changes = changeCheck();
+        if (changes.appliesTo(settings)) {
+            checkedLeases.put(settings.name(), lease);
+            checkingFactory().scheduleCheck(() -> changes.checkLease(settings, lease));
+        }
+        return lease;
     }
 
     @Override
     public StateStore stateStore(LeaseSettings settings) {
-        return stateFactory().stateStore(settings);
+        StateStore state = stateFactory().stateStore(settings);
+        LeaseStore lease = checkedLeases.get(settings.name());
+        if (lease != null) {
+            checkingFactory().scheduleCheck(() -> changeCheck().checkState(settings, lease, state));
+        }
+        return state;
+    }
+
+    private ChangeCheck changeCheck() {
+        return new ChangeCheck(
+                properties, defaultName, leaseFactory(), this::stateFactory, factory("lease.store", Store.FILE));
+    }
+
+    /** Prefers a server's factory, which waits for the tables, limits the time of a check, and retries it. */
+    private StoreFactory checkingFactory() {
+        Store ofState = properties.state().store();
+        return properties.store() == Store.FILE && ofState != null
+                ? factories.getOrDefault(StoreAdvice.key(ofState), leaseFactory())
+                : leaseFactory();
     }
 
     /**

@@ -38,6 +38,7 @@ public abstract class ServerStoreFactory
     private volatile boolean running;
     private volatile BooleanSupplier contextIsClosed = () -> false;
     private final List<Check> checks = new ArrayList<>();
+    private final List<Check> laterChecks = new ArrayList<>();
 
     protected abstract LeaseStore newLeaseStore(LeaseSettings settings);
 
@@ -52,14 +53,14 @@ public abstract class ServerStoreFactory
     @Override
     public final LeaseStore leaseStore(LeaseSettings settings) {
         LeaseStore store = newLeaseStore(settings);
-        scheduleCheck(store::check);
+        schedule(store::check, checks);
         return store;
     }
 
     @Override
     public final StateStore stateStore(LeaseSettings settings) {
         StateStore store = newStateStore(settings);
-        scheduleCheck(store::check);
+        schedule(store::check, checks);
         return store;
     }
 
@@ -85,11 +86,16 @@ public abstract class ServerStoreFactory
         return half.compareTo(MAX_CALL_TIMEOUT) > 0 ? MAX_CALL_TIMEOUT : half;
     }
 
+    @Override
+    public final void scheduleCheck(Check check) {
+        schedule(check, laterChecks);
+    }
+
     /** Defers the check until all singletons exist. The check of a store that is created later runs at once. */
-    private void scheduleCheck(Check check) {
+    private void schedule(Check check, List<Check> queue) {
         synchronized (checks) {
             if (!instantiated) {
-                checks.add(check);
+                queue.add(check);
                 return;
             }
         }
@@ -100,6 +106,7 @@ public abstract class ServerStoreFactory
     public void afterSingletonsInstantiated() {
         synchronized (checks) {
             instantiated = true;
+            checks.addAll(laterChecks);
         }
         startupChecks.run(checks);
     }

@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
  * out, is retried in the background. If a retry finds a misconfiguration, it logs an error. Other failures are logged
  * once for each cause. Thread-safe.
  */
-final class StartupChecks {
-    interface Check {
+public final class StartupChecks {
+    /** Throws a {@link LeaseConfigurationException} to fail the start. */
+    public interface Check {
         void run() throws LeaseStoreException;
     }
 

@@ -2,7 +2,11 @@ package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.state.StateStore;
+import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
+import java.util.Optional;
+import org.slf4j.LoggerFactory;
 
 /** Creates one kind of store. It doesn't connect before a store is requested. Each store belongs to one lease. */
 public interface StoreFactory {
@@ -26,5 +30,25 @@ public interface StoreFactory {
      */
     default StateStore furtherStateStore(LeaseSettings settings) {
         return stateStore(settings);
+    }
+
+    /** Opens a lease that isn't configured, in order to read it. Creates nothing. */
+    default Optional<LeaseStore> findLeaseStore(LeaseSettings settings) {
+        return Optional.of(furtherLeaseStore(settings));
+    }
+
+    /** Like {@link #findLeaseStore}, for a state. */
+    default Optional<StateStore> findStateStore(LeaseSettings settings) {
+        return Optional.of(furtherStateStore(settings));
+    }
+
+    /** Runs a check at startup, after those of the stores, which explain a missing table or permission. */
+    default void scheduleCheck(StartupChecks.Check check) {
+        try {
+            check.run();
+        } catch (LeaseStoreException | StateStoreException e) {
+            LoggerFactory.getLogger(getClass())
+                    .debug("A startup check can't read the store. The election reports that if it lasts", e);
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.slf4j.event.Level;
  */
 public final class FileStoreFactory implements StoreFactory {
     private static final Logger LOG = LoggerFactory.getLogger(FileStoreFactory.class);
+    private static final FileStores.Options EXISTING = new FileStores.Options(false, false);
 
     private final FileSettings files;
     private final boolean inTest;
@@ -42,6 +44,15 @@ public final class FileStoreFactory implements StoreFactory {
     @Override
     public LeaseStore leaseStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
+        if (paths.isLeaseSet() && !isLeaseInMemory(paths)) {
+            paths.requireLeaseInPlace();
+        }
+        return furtherLeaseStore(settings);
+    }
+
+    @Override
+    public LeaseStore furtherLeaseStore(LeaseSettings settings) {
+        LeasePaths paths = paths(settings);
         if (isLeaseInMemory(paths)) {
             return MemoryStores.lease();
         }
@@ -51,7 +62,9 @@ public final class FileStoreFactory implements StoreFactory {
     @Override
     public StateStore stateStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
-        if (isStateInMemory(paths) && !paths.isOfInstance()) {
+        if (!isStateInMemory(paths)) {
+            paths.requireStateInPlace();
+        } else if (!paths.isOfInstance()) {
             LOG.atLevel(inTest ? Level.INFO : Level.WARN)
                     .log(
                             "Lease {}: {}, so its state is kept in memory and lost with this process",
@@ -73,6 +86,22 @@ public final class FileStoreFactory implements StoreFactory {
             requireEnclosingLease(paths, settings.name());
             return FileStores.state(paths.state(), settings.name(), options(paths));
         });
+    }
+
+    @Override
+    public Optional<LeaseStore> findLeaseStore(LeaseSettings settings) {
+        return find("lease", settings.name()).map(path -> FileStores.lease(path, settings.name(), EXISTING));
+    }
+
+    @Override
+    public Optional<StateStore> findStateStore(LeaseSettings settings) {
+        return find("state", settings.name()).map(path -> FileStores.state(path, settings.name(), EXISTING));
+    }
+
+    private Optional<Path> find(String kind, String name) {
+        return LeasePaths.candidates(files, name)
+                .filter(new DirectoryMarker(kind, name)::isIn)
+                .findFirst();
     }
 
     /** Reports why the lease's directory wasn't created, as on a full disk. The state would only miss its parent. */

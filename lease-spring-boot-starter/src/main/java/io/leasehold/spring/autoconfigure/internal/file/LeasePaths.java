@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves the directories of one lease and of its state. */
@@ -102,8 +103,48 @@ final class LeasePaths {
         return state;
     }
 
+    /** Refuses a new directory for a lease that already has one nearby. */
+    void requireLeaseInPlace() {
+        requireInPlace("lease", lease(), "file.path", files.shared().lease());
+    }
+
+    /** Does the same for the state, unless that follows the lease's directory. */
+    void requireStateInPlace() {
+        if (!stateProperty().equals(leaseProperty())) {
+            requireInPlace("state", state(), "state.path", files.shared().state());
+        }
+    }
+
+    /** The member leases of {@code lease.spread} may move, because they are only a hint. */
+    private void requireInPlace(String kind, Path directory, String setting, @Nullable String shared) {
+        boolean single = files.leases().isEmpty() && suffix.isEmpty();
+        if (single || files.leases().containsKey(name)) {
+            String property = single ? "lease." + setting : ownProperty(setting);
+            Stream<Path> inherited = Stream.ofNullable(shared)
+                    .map(value -> parse("lease." + setting, value))
+                    .flatMap(path -> PLAIN.matcher(name).matches()
+                            ? Stream.of(path, path.resolve(name + suffix))
+                            : Stream.of(path));
+            new DirectoryMarker(kind, name + suffix)
+                    .requireNotElsewhere(
+                            directory,
+                            inherited,
+                            found -> property + "=" + found.toString().replaceFirst(suffix + "$", ""));
+        }
+    }
+
+    /** The directories that the configured paths would give a lease or its state, with any {@code lease.leases}. */
+    static Stream<Path> candidates(FileSettings files, String name) {
+        String suffix = name.substring(Math.max(0, name.lastIndexOf('-')));
+        return Stream.concat(Stream.of(files.shared()), files.leases().values().stream())
+                .flatMap(each -> Stream.concat(Stream.ofNullable(each.lease()), Stream.ofNullable(each.state())))
+                .map(Path::of)
+                .flatMap(path -> Stream.of(path, path.resolve(name), path.resolveSibling(path.getFileName() + suffix)))
+                .flatMap(path -> Stream.of(path, path.resolve("state")));
+    }
+
     /** Resolves links in the part of the path that exists. */
-    private static Path real(Path path) {
+    static Path real(Path path) {
         Path absolute = path.toAbsolutePath().normalize();
         for (Path ancestor = absolute; ancestor != null; ancestor = ancestor.getParent()) {
             Path real = realOrNull(ancestor);

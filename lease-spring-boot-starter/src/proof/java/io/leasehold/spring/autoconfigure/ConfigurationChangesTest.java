@@ -1,0 +1,190 @@
+package io.leasehold.spring.autoconfigure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.partition.Partitions;
+import io.leasehold.spring.manual.Manual;
+import io.leasehold.state.LeaderState;
+import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Starts an instance with a new configuration beside a leader with the old one, for each row of one table. */
+@NullMarked
+@ExtendWith(OutputCaptureExtension.class)
+class ConfigurationChangesTest {
+    private static final Path TABLE = Path.of("src/proof/resources/configuration-changes.txt");
+
+    /** The table explains them. */
+    enum Outcome {
+        SAFE,
+        REFUSED,
+        WAITS,
+        WARNS,
+        UNDETECTED
+    }
+
+    record Change(String store, String before, String after, Outcome outcome, String text) {}
+
+    private final ConfiguredInstances instances;
+
+    ConfigurationChangesTest(@TempDir Path directory) {
+        instances = new ConfiguredInstances(directory);
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        instances.close();
+    }
+
+    static Stream<Change> onFilesAndADatabase() throws IOException {
+        return changes("file", "jdbc");
+    }
+
+    @ParameterizedTest
+    @MethodSource
+    void onFilesAndADatabase(Change change, CapturedOutput log) throws Exception {
+        verify(change, log);
+    }
+
+    static Stream<Change> onTheOtherStores() throws IOException {
+        return changes("redis", "kubernetes", "mongodb", "s3");
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @MethodSource
+    void onTheOtherStores(Change change, CapturedOutput log) throws Exception {
+        verify(change, log);
+    }
+
+    @Test
+    void aLeaseThatHasAlreadyMovedKeepsWorking(CapturedOutput log) throws Exception {
+        lead("file", "").close();
+        Path marker = Path.of(instances.resolve("$DIR/orders/marker.json"));
+        Path aside = Files.move(marker, marker.resolveSibling("aside"));
+        lead("file", "leases.orders=").close();
+        Files.move(aside, marker);
+
+        var moved = instances.start("file", "leases.orders=");
+
+        await().until(() -> checkpoints(moved).contains("17"));
+        assertThat(log).contains("exists twice");
+    }
+
+    @Test
+    void aRefusedLeaseLeavesNoDirectory() throws Exception {
+        lead("file", "").close();
+
+        assertThatThrownBy(() -> instances.start("file", "leases.orders=")).hasStackTraceContaining("already exists");
+        assertThat(Path.of(instances.resolve("$DIR/orders/orders"))).doesNotExist();
+    }
+
+    @Test
+    void aRollbackToALeaseThatWasUsedBeforeWarns(CapturedOutput log) throws Exception {
+        lead("jdbc", "").close();
+        lead("jdbc", "leases.orders.partitions=1");
+
+        instances.start("jdbc", "");
+
+        assertThat(log).contains("is working under the lease 'orders' with partitions");
+    }
+
+    private void verify(Change change, CapturedOutput log) throws Exception {
+        var old = lead(change.store, change.before);
+        String text = instances.resolve(change.text);
+        switch (change.outcome) {
+            case SAFE -> {
+                var next = instances.start(change.store, change.after);
+                assertThat(states(next).isEmpty() || states(old).isEmpty()).isTrue();
+                old.close();
+                await().until(() -> checkpoints(next).contains("17"));
+                assertThat(log).doesNotContain("Changing the configuration", "exists twice");
+            }
+            case REFUSED -> {
+                assertThatThrownBy(() -> instances.start(change.store, change.after))
+                        .hasStackTraceContaining(text);
+                assertThat(checkpoints(old)).contains("17");
+            }
+            case WAITS -> {
+                var next = instances.start(change.store, change.after);
+                await().until(() -> log.getAll().contains(text));
+                assertThat(states(next)).isEmpty();
+            }
+            case WARNS -> {
+                old.close();
+                instances.start(change.store, change.after);
+                assertThat(log.getAll().lines()).anyMatch(line -> line.contains("WARN") && line.contains(text));
+            }
+            case UNDETECTED -> {
+                var next = instances.start(change.store, change.after);
+                await().until(() -> !states(next).isEmpty());
+                assertThat(Manual.page("deployments.md")
+                                .table("### Changes that no instance can detect")
+                                .keySet())
+                        .anyMatch(row -> row.contains(text));
+            }
+        }
+    }
+
+    /** Returns once the instance has committed a checkpoint, and a renewal has noted that in the lease. */
+    private ConfigurableApplicationContext lead(String store, String properties) throws Exception {
+        var leader = instances.start(store, properties);
+        await().ignoreExceptions().untilAsserted(() -> states(leader).get(0).commit("last", "17"));
+        for (LeaseStore lease : leader.getBeansOfType(LeaseStore.class).values()) {
+            await().until(() -> {
+                LeaseRecord record = lease.read().record();
+                return record == null || record.state().epoch() > 0;
+            });
+        }
+        return leader;
+    }
+
+    /** The states of the leases and partitions on which the instance works. The lease "reports" has other work. */
+    private static List<LeaderState> states(ApplicationContext instance) {
+        List<LeaderState> states = new ArrayList<>();
+        instance.getBeanProvider(LeaderLease.class).stream()
+                .filter(lease -> lease.isHeld() && !lease.settings().name().equals("reports"))
+                .forEach(lease -> states.add(lease.state()));
+        instance.getBeanProvider(Partitions.class)
+                .forEach(partitions -> partitions.forEach(partition -> states.add(partition.state())));
+        return states;
+    }
+
+    private static List<String> checkpoints(ApplicationContext instance) {
+        return states(instance).stream()
+                .flatMap(state -> state.get("last").stream())
+                .toList();
+    }
+
+    private static Stream<Change> changes(String... stores) throws IOException {
+        return Files.readAllLines(TABLE).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .map(line -> line.split(" *\\| *", -1))
+                .flatMap(row -> Stream.of(stores)
+                        .filter(store -> row[0].equals(store)
+                                || row[0].equals("all")
+                                || (row[0].equals("servers") && !store.equals("file")))
+                        .map(store -> new Change(store, row[1], row[2], Outcome.valueOf(row[3]), row[4])));
+    }
+}
