@@ -223,7 +223,8 @@ class CodeBlocksTest {
     }
 
     /** Replaces the directory with a temporary one, and defines a bean for each listener that the configuration names. */
-    private void start(String yaml) {
+    private void start(String block) {
+        String yaml = block.replace("/mnt/shared", directory.toString());
         ApplicationContextRunner runner = Applications.configured(
                 Applications.configured(Applications.with("jdbc"), yaml), "lease.file.path: " + directory);
         var properties = (EnumerablePropertySource<?>) Applications.properties(yaml);
