@@ -48,22 +48,30 @@ record ChangeCheck(
         LeaseSnapshot own = store.read();
         // The members of lease.spread can have the same names as those of partitions.
         boolean isNew = own.epoch() == 0 || (properties.isPartitioned(name) && partitionsOf(settings) == 0);
-        if (!isNew && holderOf(own) != null) {
+        String holder = holderOf(own);
+        // Another holder has made this check. If a server answers late, the holder can be this instance.
+        if (!isNew && holder != null && !holder.startsWith(settings.holderPrefix())) {
             return;
         }
-        if (isNew && !leases.name().equals(files.name())) {
-            report(name, true, () -> former(files, settings, "in files", "Set lease.store=file"));
+        if (!isInFiles()) {
+            report(name, isNew, true, () -> former(files, settings, "in files", "Set lease.store=file"));
         }
         if (properties.isPartitioned(name)) {
             String remedy = "Remove lease.leases." + name + ".partitions";
-            report(name, isNew, () -> former(leases, settings.named(name), "without partitions", remedy));
+            report(name, isNew, true, () -> former(leases, settings.named(name), "without partitions", remedy));
         } else {
-            report(name, isNew, () -> withPartitions(settings, store));
+            report(name, isNew, true, () -> withPartitions(settings, store));
         }
         String unlisted = defaultName;
         if (unlisted != null && !isConfigured(unlisted)) {
             String remedy = "Add lease.leases." + unlisted;
-            report(name, isNew, () -> former(leases, settings.named(unlisted), "that lease.leases omits", remedy));
+            // Deployments with different work can share the application's name.
+            boolean isOwn = properties.name() != null;
+            report(
+                    name,
+                    isNew,
+                    isOwn,
+                    () -> former(leases, settings.named(unlisted), "that lease.leases omits", remedy));
         }
     }
 
@@ -75,14 +83,15 @@ record ChangeCheck(
             return;
         }
         long epoch = state.head().epoch();
+        boolean isHeld = holderOf(found) != null;
         String problem = "The state at " + state.location() + " lacks the checkpoints that " + record.holder()
                 + " has written for the lease '" + settings.name() + "'.";
-        String action =
-                "If you have changed lease.state.store, lease.state.path or lease.jdbc.state-table, undo that, or"
-                        + " stop all instances and move the state. Otherwise mount or restore the state." + MANUAL;
-        if (holderOf(found) != null && epoch < record.state().epoch()) {
-            throw new LeaseConfigurationException(problem, action);
-        } else if (epoch == 0) {
+        String action = "If you have changed lease.state.store, lease.state.path, lease.jdbc.state-table or the lease's"
+                + " name, undo that, or stop all instances and move the state." + MANUAL;
+        if (isHeld && epoch == 0) {
+            throw new LeaseConfigurationException(problem, action + " Otherwise mount or restore the state.");
+        } else if (epoch == 0 || (isHeld && epoch < record.state().epoch())) {
+            // An older state can be right, because a restored database takes its checkpoints back with it.
             LOG.warn("{} {}", problem, action);
         }
     }
@@ -103,7 +112,8 @@ record ChangeCheck(
         return properties.isPartitioned(base) ? base : settings.name();
     }
 
-    private static void report(String name, boolean isNew, Callable<Optional<Former>> search) {
+    /** @param isOwn whether the configuration shows that the former lease has covered this work */
+    private static void report(String name, boolean isNew, boolean isOwn, Callable<Optional<Former>> search) {
         Former former;
         try {
             former = search.call().orElse(null);
@@ -117,17 +127,18 @@ record ChangeCheck(
         }
         String remedy = former.remedy + " to keep using that lease.";
         if (former.holder != null) {
-            String problem = former.holder + " is working under " + former.description + ". This instance would work"
-                    + " beside it under a separate lease '" + name + "', without its checkpoints.";
-            String action = remedy + " If the change is intended, stop all instances first. If that is another"
-                    + " application, give this one a lease name of its own." + MANUAL;
-            if (isNew) {
+            String problem = former.holder + " still holds " + former.description + ". This instance's lease '" + name
+                    + "' is a separate one, so both instances can work at once.";
+            String action = remedy + " If the change is intended, stop all instances first, and wait for a ttl if one"
+                    + " was killed. If that instance does other work, don't use its lease's name here: set lease.name to"
+                    + " another one, or rename a new entry of lease.leases." + MANUAL;
+            if (isNew && isOwn) {
                 throw new LeaseConfigurationException(problem, action);
             }
             LOG.warn("{} {}", problem, action);
         } else if (isNew) {
             LOG.warn(
-                    "Lease {} is new, and doesn't have the checkpoints of {}. {}{}",
+                    "Lease {} is new, and no checkpoints are copied from {}. {}{}",
                     name,
                     former.description,
                     remedy,
@@ -135,12 +146,29 @@ record ChangeCheck(
         }
     }
 
-    private static Optional<Former> former(StoreFactory factory, LeaseSettings settings, String kind, String remedy)
+    private Optional<Former> former(StoreFactory factory, LeaseSettings settings, String kind, String remedy)
             throws LeaseStoreException {
-        LeaseSnapshot found = read(factory, settings);
-        return found.epoch() == 0
-                ? Optional.empty()
-                : Optional.of(new Former("the lease '" + settings.name() + "' " + kind, holderOf(found), remedy));
+        try (LeaseStore store = factory.findLeaseStore(settings).orElse(null)) {
+            if (store == null) {
+                return Optional.empty();
+            }
+            String name = settings.name();
+            return Optional.of(store.read())
+                    .filter(found -> found.epoch() > 0)
+                    .map(found -> new Former(
+                            "the lease '" + name + "' " + kind,
+                            holderOf(found),
+                            remedy + andPath(name, store.location())));
+        }
+    }
+
+    /** A change of {@code lease.leases} alone can lead to yet another directory. */
+    private String andPath(String name, String directory) {
+        return isInFiles() ? " and set lease.leases." + name + ".file.path=" + directory : "";
+    }
+
+    private boolean isInFiles() {
+        return properties.store() == Store.FILE;
     }
 
     private Optional<Former> withPartitions(LeaseSettings settings, LeaseStore own) throws LeaseStoreException {
@@ -157,12 +185,13 @@ record ChangeCheck(
                 return Optional.empty();
             }
             for (int next = 1; member.epoch() > 0 && holderOf(member) == null; next++) {
-                member = read(leases, settings.named(name + "-" + next));
+                member = read(settings.named(name + "-" + next));
             }
             return Optional.of(new Former(
                     "the lease '" + name + "' with partitions",
                     holderOf(member),
-                    "Set lease.leases." + name + ".partitions=" + count));
+                    "Set lease.leases." + name + ".partitions=" + count
+                            + andPath(name, store.location().replaceFirst(FIRST + "$", ""))));
         }
     }
 
@@ -176,8 +205,8 @@ record ChangeCheck(
                 .orElse(0);
     }
 
-    private static LeaseSnapshot read(StoreFactory factory, LeaseSettings settings) throws LeaseStoreException {
-        try (LeaseStore store = factory.findLeaseStore(settings).orElse(null)) {
+    private LeaseSnapshot read(LeaseSettings settings) throws LeaseStoreException {
+        try (LeaseStore store = leases.findLeaseStore(settings).orElse(null)) {
             return store == null ? LeaseSnapshot.empty(null) : store.read();
         }
     }

@@ -4,12 +4,16 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.StartupChecks.Check;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -23,6 +27,7 @@ final class ConfiguredStores implements LeaseStores {
     private final boolean isChosen;
     private final StoreAdvice advice;
     private final @Nullable String defaultName;
+    private final List<Check> changeChecks = new CopyOnWriteArrayList<>();
 
     /** By name. It lacks the leases whose store is a bean of the application. */
     private final Map<String, LeaseStore> checkedLeases = new ConcurrentHashMap<>();
@@ -45,7 +50,7 @@ final class ConfiguredStores implements LeaseStores {
         ChangeCheck changes = changeCheck();
         if (changes.appliesTo(settings)) {
             checkedLeases.put(settings.name(), lease);
-            checkingFactory().scheduleCheck(() -> changes.checkLease(settings, lease));
+            schedule(() -> changes.checkLease(settings, lease));
         }
         return lease;
     }
@@ -55,9 +60,21 @@ final class ConfiguredStores implements LeaseStores {
         StateStore state = stateFactory().stateStore(settings);
         LeaseStore lease = checkedLeases.get(settings.name());
         if (lease != null) {
-            checkingFactory().scheduleCheck(() -> changeCheck().checkState(settings, lease, state));
+            schedule(() -> changeCheck().checkState(settings, lease, state));
         }
         return state;
+    }
+
+    private void schedule(Check check) {
+        changeChecks.add(check);
+        checkingFactory().scheduleCheck(check);
+    }
+
+    /** For {@code --lease.check}, which exits before a server's factory would run these checks. */
+    void checkChanges() throws LeaseStoreException {
+        for (Check check : changeChecks) {
+            check.run();
+        }
     }
 
     private ChangeCheck changeCheck() {

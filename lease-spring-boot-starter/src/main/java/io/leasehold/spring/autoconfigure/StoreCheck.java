@@ -67,7 +67,19 @@ final class StoreCheck implements SmartInitializingSingleton, ApplicationListene
                     .forEach(finding -> print(finding.result(), finding.text()));
             SocketTimeouts.warnings(context.getBeanFactory()).forEach(warning -> print(Result.WARN, warning));
         }
+        if (status == 0) {
+            beans(ConfiguredStores.class).forEach(this::checkChanges);
+        }
         exit.accept(status);
+    }
+
+    /** Prints no "pass", because some changes can't be detected. */
+    private void checkChanges(ConfiguredStores stores) {
+        try {
+            stores.checkChanges();
+        } catch (Exception e) {
+            print(Result.FAIL, "configuration: " + e.getMessage());
+        }
     }
 
     @Override

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.internal.Causes;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.manual.Manual;
 import io.leasehold.state.LeaderState;
+import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseStore;
 import java.io.IOException;
@@ -15,7 +17,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +33,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Starts an instance with a new configuration beside a leader with the old one, for each row of one table. */
 @NullMarked
@@ -107,7 +113,53 @@ class ConfigurationChangesTest {
 
         instances.start("jdbc", "");
 
-        assertThat(log).contains("is working under the lease 'orders' with partitions");
+        assertThat(log).contains("still holds the lease 'orders' with partitions");
+    }
+
+    @Test
+    void aSecondDeploymentWithOtherWorkStarts(CapturedOutput log) throws Exception {
+        lead("jdbc", "");
+
+        lead("jdbc", "leases.mail= name=worker").close();
+        assertThat(log).doesNotContain("still holds");
+
+        lead("jdbc", "leases.invoices=");
+        assertThat(log).contains("still holds the lease 'orders'", "set lease.name");
+    }
+
+    @Test
+    void anInstanceStartsOnARestoredDatabaseBeforeTheLeaseHasExpired() throws Exception {
+        var killed = lead("jdbc", "");
+        JdbcTemplate jdbc = new JdbcTemplate(killed.getBean(DataSource.class));
+        var expiry = jdbc.queryForMap("select expires_at from lease").get("expires_at");
+        killed.close();
+        jdbc.update("update lease set epoch = 2, state = '2/1', released = 'false', expires_at = ?", expiry);
+
+        assertThat(instances.start("jdbc", "").isRunning()).isTrue();
+    }
+
+    /** A retry of the check can come after the election. */
+    @Test
+    void aLateCheckWarnsAlthoughThisInstanceLeads(CapturedOutput log) throws Exception {
+        var moved = lead("file", "store=jdbc");
+        lead("file", "");
+
+        moved.getBean(ConfiguredStores.class).checkChanges();
+
+        assertThat(log).contains("still holds the lease 'orders' in files");
+    }
+
+    @Test
+    void theCheckCommandFailsWhereTheStartWould(CapturedOutput log) throws Exception {
+        lead("jdbc", "");
+        List<Integer> exitCodes = new ArrayList<>();
+        instances.onExit(exitCodes::add);
+
+        assertThatThrownBy(() -> instances.start("jdbc", "leases.orders.partitions=1 check=true"))
+                .hasStackTraceContaining("still holds");
+
+        assertThat(exitCodes).containsExactly(1);
+        assertThat(log).contains("fail  configuration: ");
     }
 
     private void verify(Change change, CapturedOutput log) throws Exception {
@@ -115,16 +167,21 @@ class ConfigurationChangesTest {
         String text = instances.resolve(change.text);
         switch (change.outcome) {
             case SAFE -> {
-                var next = instances.start(change.store, change.after);
-                assertThat(states(next).isEmpty() || states(old).isEmpty()).isTrue();
-                old.close();
-                await().until(() -> checkpoints(next).contains("17"));
+                assertTakesOver(old, instances.start(change.store, change.after));
                 assertThat(log).doesNotContain("Changing the configuration", "exists twice");
             }
             case REFUSED -> {
-                assertThatThrownBy(() -> instances.start(change.store, change.after))
-                        .hasStackTraceContaining(text);
+                Throwable refusal = assertThatThrownBy(() -> instances.start(change.store, change.after))
+                        .hasStackTraceContaining(text)
+                        .actual();
                 assertThat(checkpoints(old)).contains("17");
+                if (change.before.contains("store=none")) {
+                    // Without an election, only one instance may run.
+                    old.close();
+                }
+                if (text.contains("lease.")) {
+                    assertTakesOver(old, instances.start(change.store, withRemedy(change.after, refusal)));
+                }
             }
             case WAITS -> {
                 var next = instances.start(change.store, change.after);
@@ -147,6 +204,23 @@ class ConfigurationChangesTest {
         }
     }
 
+    private static void assertTakesOver(ConfigurableApplicationContext old, ApplicationContext next) {
+        assertThat(!old.isActive() || states(next).isEmpty() || states(old).isEmpty())
+                .isTrue();
+        old.close();
+        await().until(() -> checkpoints(next).contains("17"));
+    }
+
+    private static String withRemedy(String properties, Throwable refusal) {
+        String action = ((LeaseConfigurationException) Causes.root(refusal)).action();
+        String kept = action.startsWith("Remove") ? properties.replace(".partitions=1", ".ttl=1h") : properties;
+        return Pattern.compile("([Ss]et|Add) lease\\.(\\S+)")
+                .matcher(action.substring(0, action.indexOf(" to keep")))
+                .results()
+                .map(setting -> setting.group(2) + (setting.group(1).equals("Add") ? ".ttl=1h" : ""))
+                .collect(Collectors.joining(" ", kept + " ", ""));
+    }
+
     /** Returns once the instance has committed a checkpoint, and a renewal has noted that in the lease. */
     private ConfigurableApplicationContext lead(String store, String properties) throws Exception {
         var leader = instances.start(store, properties);
@@ -160,13 +234,14 @@ class ConfigurationChangesTest {
         return leader;
     }
 
-    /** The states of the leases and partitions on which the instance works. The lease "reports" has other work. */
+    /** The states of the leases and partitions on which the instance works. "reports" and "outbox" are other work. */
     private static List<LeaderState> states(ApplicationContext instance) {
         List<LeaderState> states = new ArrayList<>();
         instance.getBeanProvider(LeaderLease.class).stream()
                 .filter(lease -> lease.isHeld() && !lease.settings().name().equals("reports"))
                 .forEach(lease -> states.add(lease.state()));
-        instance.getBeanProvider(Partitions.class)
+        instance.getBeanProvider(Partitions.class).stream()
+                .filter(partitions -> !partitions.name().equals("outbox"))
                 .forEach(partitions -> partitions.forEach(partition -> states.add(partition.state())));
         return states;
     }

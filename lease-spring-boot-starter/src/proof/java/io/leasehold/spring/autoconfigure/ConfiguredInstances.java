@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.util.StringUtils;
@@ -33,9 +35,15 @@ final class ConfiguredInstances implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final Map<String, Object> clients = new HashMap<>();
     private final Path directory;
+    private IntConsumer exit = code -> {};
 
     ConfiguredInstances(Path directory) {
         this.directory = directory;
+    }
+
+    /** Receives the exit code of {@code --lease.check}. The start then goes on. */
+    void onExit(IntConsumer receiver) {
+        exit = receiver;
     }
 
     String resolve(String text) {
@@ -67,6 +75,8 @@ final class ConfiguredInstances implements AutoCloseable {
                 .initializers(
                         Replica::awaitingTheElection,
                         context -> clients.forEach(context.getBeanFactory()::registerSingleton))
+                .initializers(context -> ((GenericApplicationContext) context)
+                        .registerBean(StoreCheck.class, () -> new StoreCheck(context, System.out, exit)))
                 .run();
         opened.push(instance);
         return instance;

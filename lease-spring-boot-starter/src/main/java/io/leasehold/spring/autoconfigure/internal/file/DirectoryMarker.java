@@ -59,7 +59,7 @@ record DirectoryMarker(String kind, String lease) {
                             + " a second one in " + directory + ", without the checkpoints"
                             + (kind.equals("lease") ? " and with a leader of its own." : "."),
                     "Set " + setting.apply(other) + " to keep it in its place, and give each new lease a directory"
-                            + " outside that one. If it is no longer needed, stop all instances that use it, and delete its"
+                            + " outside that one. Do the latter for a separate environment too. If the existing one is no longer needed, stop all instances that use it, and delete its"
                             + " files.");
         }
         LOG.warn(
