@@ -63,14 +63,13 @@ record ChangeCheck(
             report(name, isNew, true, () -> withPartitions(settings, store));
         }
         String unlisted = defaultName;
-        if (unlisted != null && !isConfigured(unlisted)) {
+        if (isNew && unlisted != null && !isConfigured(unlisted)) {
             String remedy = "Add lease.leases." + unlisted;
-            // Deployments with different work can share the application's name.
-            boolean isOwn = properties.name() != null;
+            // A profile with other work and its own leases inherits the name too, so this is only a warning.
             report(
                     name,
                     isNew,
-                    isOwn,
+                    false,
                     () -> former(leases, settings.named(unlisted), "that lease.leases omits", remedy));
         }
     }
@@ -112,8 +111,8 @@ record ChangeCheck(
         return properties.isPartitioned(base) ? base : settings.name();
     }
 
-    /** @param isOwn whether the configuration shows that the former lease has covered this work */
-    private static void report(String name, boolean isNew, boolean isOwn, Callable<Optional<Former>> search) {
+    /** @param isSameWork whether the former lease has this lease's name, and so covers the same work */
+    private static void report(String name, boolean isNew, boolean isSameWork, Callable<Optional<Former>> search) {
         Former former;
         try {
             former = search.call().orElse(null);
@@ -130,9 +129,9 @@ record ChangeCheck(
             String problem = former.holder + " still holds " + former.description + ". This instance's lease '" + name
                     + "' is a separate one, so both instances can work at once.";
             String action = remedy + " If the change is intended, stop all instances first, and wait for a ttl if one"
-                    + " was killed. If that instance does other work, don't use its lease's name here: set lease.name to"
-                    + " another one, or rename a new entry of lease.leases." + MANUAL;
-            if (isNew && isOwn) {
+                    + " was killed. If that instance does other work, "
+                    + (isSameWork ? "give the newer lease another name." : "ignore this.") + MANUAL;
+            if (isNew && isSameWork) {
                 throw new LeaseConfigurationException(problem, action);
             }
             LOG.warn("{} {}", problem, action);

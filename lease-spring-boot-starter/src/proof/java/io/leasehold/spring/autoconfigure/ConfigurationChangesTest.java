@@ -117,14 +117,13 @@ class ConfigurationChangesTest {
     }
 
     @Test
-    void aSecondDeploymentWithOtherWorkStarts(CapturedOutput log) throws Exception {
+    void aSecondDeploymentWithOtherWorkStartsAndIsWarnedOnce(CapturedOutput log) throws Exception {
         lead("jdbc", "");
 
-        lead("jdbc", "leases.mail= name=worker").close();
-        assertThat(log).doesNotContain("still holds");
+        lead("jdbc", "name=orders leases.feeds.partitions=1").close();
+        lead("jdbc", "name=orders leases.feeds.partitions=1");
 
-        lead("jdbc", "leases.invoices=");
-        assertThat(log).contains("still holds the lease 'orders'", "set lease.name");
+        assertThat(log.getAll()).containsOnlyOnce("still holds the lease 'orders'");
     }
 
     @Test
@@ -214,10 +213,10 @@ class ConfigurationChangesTest {
     private static String withRemedy(String properties, Throwable refusal) {
         String action = ((LeaseConfigurationException) Causes.root(refusal)).action();
         String kept = action.startsWith("Remove") ? properties.replace(".partitions=1", ".ttl=1h") : properties;
-        return Pattern.compile("([Ss]et|Add) lease\\.(\\S+)")
+        return Pattern.compile("[Ss]et lease\\.(\\S+)")
                 .matcher(action.substring(0, action.indexOf(" to keep")))
                 .results()
-                .map(setting -> setting.group(2) + (setting.group(1).equals("Add") ? ".ttl=1h" : ""))
+                .map(setting -> setting.group(1))
                 .collect(Collectors.joining(" ", kept + " ", ""));
     }
 
@@ -234,14 +233,13 @@ class ConfigurationChangesTest {
         return leader;
     }
 
-    /** The states of the leases and partitions on which the instance works. "reports" and "outbox" are other work. */
+    /** The states of the leases and partitions on which the instance works. The lease "reports" has other work. */
     private static List<LeaderState> states(ApplicationContext instance) {
         List<LeaderState> states = new ArrayList<>();
         instance.getBeanProvider(LeaderLease.class).stream()
                 .filter(lease -> lease.isHeld() && !lease.settings().name().equals("reports"))
                 .forEach(lease -> states.add(lease.state()));
-        instance.getBeanProvider(Partitions.class).stream()
-                .filter(partitions -> !partitions.name().equals("outbox"))
+        instance.getBeanProvider(Partitions.class)
                 .forEach(partitions -> partitions.forEach(partition -> states.add(partition.state())));
         return states;
     }
