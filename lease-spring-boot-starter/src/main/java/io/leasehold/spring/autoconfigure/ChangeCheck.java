@@ -31,7 +31,6 @@ record ChangeCheck(
         Supplier<StoreFactory> states,
         StoreFactory files) {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeCheck.class);
-    private static final String FIRST = "-0";
     private static final String MANUAL = " See \"Changing the configuration\" in deployments.md.";
 
     /**
@@ -107,7 +106,7 @@ record ChangeCheck(
     }
 
     private String configuredName(LeaseSettings settings) {
-        String base = settings.name().replaceFirst(FIRST + "$", "");
+        String base = settings.name().replaceFirst(Leases.FIRST_SUFFIX + "$", "");
         return properties.isPartitioned(base) ? base : settings.name();
     }
 
@@ -172,7 +171,7 @@ record ChangeCheck(
 
     private Optional<Former> withPartitions(LeaseSettings settings, LeaseStore own) throws LeaseStoreException {
         String name = settings.name();
-        LeaseSettings first = settings.named(name + FIRST);
+        LeaseSettings first = settings.named(name + Leases.FIRST_SUFFIX);
         try (LeaseStore store = leases.findLeaseStore(first).orElse(null)) {
             // With lease.kubernetes.name, all names lead to one object.
             if (store == null || store.location().equals(own.location())) {
@@ -190,7 +189,7 @@ record ChangeCheck(
                     "the lease '" + name + "' with partitions",
                     holderOf(member),
                     "Set lease.leases." + name + ".partitions=" + count
-                            + andPath(name, store.location().replaceFirst(FIRST + "$", ""))));
+                            + andPath(name, store.location().replaceFirst(Leases.FIRST_SUFFIX + "$", ""))));
         }
     }
 
@@ -211,9 +210,6 @@ record ChangeCheck(
     }
 
     private static @Nullable String holderOf(LeaseSnapshot lease) {
-        LeaseRecord record = lease.record();
-        return record != null && !record.released() && record.expiresAt().isAfter(Instant.now())
-                ? record.holder()
-                : null;
+        return SingleInstanceStore.liveHolder(lease, Instant.now());
     }
 }

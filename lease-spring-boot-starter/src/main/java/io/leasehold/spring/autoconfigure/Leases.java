@@ -42,7 +42,7 @@ final class Leases {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
     /** The suffix of the first member lease's name. */
-    private static final String FIRST_SUFFIX = "-0";
+    static final String FIRST_SUFFIX = "-0";
 
     private final LeaseProperties properties;
     private final LeaseStores stores;

@@ -46,7 +46,7 @@ final class SingleInstanceStore implements UncontestedStore {
             return expired ? free(own.leaseId(), own.epoch()) : own;
         }
         LeaseSnapshot found = configured.read();
-        requireNoLiveLeader(found.record());
+        requireNoLiveLeader(found);
         StateHead head = states == null ? StateHead.NONE : states.head();
         // An in-memory lease store loses its id at a restart, so take the id from the state.
         String id = isInMemory(configured) && head.leaseId() != null ? head.leaseId() : found.leaseId();
@@ -54,9 +54,16 @@ final class SingleInstanceStore implements UncontestedStore {
         return epoch == 0 ? LeaseSnapshot.empty(id) : free(id, epoch);
     }
 
-    private void requireNoLiveLeader(@Nullable LeaseRecord record) throws LeaseStoreException {
-        if (record != null && !record.released() && record.expiresAt().isAfter(runtime.now())) {
-            throw new LeaseStoreException("lease.store is none, but " + record.holder() + " holds the lease at "
+    /** Returns null if the lease is unused, released, or expired by the wall clock. */
+    static @Nullable String liveHolder(LeaseSnapshot lease, Instant now) {
+        LeaseRecord record = lease.record();
+        return record != null && !record.released() && record.expiresAt().isAfter(now) ? record.holder() : null;
+    }
+
+    private void requireNoLiveLeader(LeaseSnapshot found) throws LeaseStoreException {
+        String holder = liveHolder(found, runtime.now());
+        if (holder != null) {
+            throw new LeaseStoreException("lease.store is none, but " + holder + " holds the lease at "
                     + configured.location() + ". Stop that instance, or use the same lease.store. This instance leads"
                     + " once that lease is released or has expired");
         }

@@ -302,10 +302,13 @@ public final class ContainerGroup implements MessageGate.Group {
 
     /** Logs once what a slow stop waits for. Doesn't call the containers, which might block. */
     void logIfSlow(Lease ending) {
+        if (!ending.isHeld()) {
+            return;
+        }
         List<String> awaited = new ArrayList<>(admission.calls().names());
         names(container -> container.isStopping() && !container.hasMessages())
                 .forEach(name -> awaited.add("the container " + name));
-        if (ending.isHeld() && !awaited.isEmpty() && progress.becomesSlow()) {
+        if (!awaited.isEmpty() && progress.becomesSlow()) {
             LOG.info(
                     "Lease {}, epoch {}: the stop is waiting for {}. Any other work of this lease waits too, on all"
                             + " instances, so long work is best kept on a lease of its own",
