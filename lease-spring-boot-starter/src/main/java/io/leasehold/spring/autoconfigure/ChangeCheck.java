@@ -73,7 +73,7 @@ record ChangeCheck(
         }
     }
 
-    /** Otherwise an instance with another state would look like a healthy standby until the leader has gone. */
+    /** Checks that the state is the leader's. The election would notice a wrong one only at the takeover. */
     void checkState(LeaseSettings settings, LeaseStore lease, StateStore state) throws LeaseStoreException {
         LeaseSnapshot found = lease.read();
         LeaseRecord record = found.record();
@@ -87,7 +87,8 @@ record ChangeCheck(
         String action = "If you have changed lease.state.store, lease.state.path, lease.jdbc.state-table or the lease's"
                 + " name, undo that, or stop all instances and move the state." + MANUAL;
         if (isHeld && epoch == 0) {
-            throw new LeaseConfigurationException(problem, action + " Otherwise mount or restore the state.");
+            throw new LeaseConfigurationException(
+                    problem, action + " If you changed none of these, mount or restore the state.");
         } else if (epoch == 0 || (isHeld && epoch < record.state().epoch())) {
             // An older state can be right, because a restored database takes its checkpoints back with it.
             LOG.warn("{} {}", problem, action);
@@ -128,8 +129,8 @@ record ChangeCheck(
             String problem = former.holder + " still holds " + former.description + ". This instance's lease '" + name
                     + "' is a separate one, so both instances can work at once.";
             String action = remedy + " If the change is intended, stop all instances first, and wait for a ttl if one"
-                    + " was killed. If that instance does other work, "
-                    + (isSameWork ? "give the newer lease another name." : "ignore this.") + MANUAL;
+                    + " was killed. If the two instances do different work, "
+                    + (isSameWork ? "give the newer lease another name." : "ignore this warning.") + MANUAL;
             if (isNew && isSameWork) {
                 throw new LeaseConfigurationException(problem, action);
             }

@@ -29,7 +29,7 @@ final class ConfiguredStores implements LeaseStores {
     private final @Nullable String defaultName;
     private final List<Check> changeChecks = new CopyOnWriteArrayList<>();
 
-    /** By name. It lacks the leases whose store is a bean of the application. */
+    /** The lease stores by name, except those that the application defines as beans. */
     private final Map<String, LeaseStore> checkedLeases = new ConcurrentHashMap<>();
 
     ConfiguredStores(

@@ -311,7 +311,7 @@ public final class ContainerGroup implements MessageGate.Group {
         if (!awaited.isEmpty() && progress.becomesSlow()) {
             LOG.info(
                     "Lease {}, epoch {}: the stop is waiting for {}. Any other work of this lease waits too, on all"
-                            + " instances, so long work is best kept on a lease of its own",
+                            + " instances. If a long job shares this lease, give it its own",
                     ending.name(),
                     ending.epoch(),
                     awaited);

@@ -22,7 +22,8 @@ final class SkippedCalls {
             LOG.warn(
                     "The @LeaderOnly method {} was skipped, because this instance isn't the active leader of '{}'. That"
                             + " is expected if every instance makes the call, as with a task that each one schedules at run"
-                            + " time. The call isn't passed to the leader, so otherwise make it from a @LeaderOnly job or listener, a"
+                            + " time. If only this instance makes the call, it doesn't reach the leader. In that case,"
+                            + " call the method from a @LeaderOnly job or listener, a"
                             + " task wrapped with ListenerContainer.partOfWork, or a listener of LeadershipAcquired. This"
                             + " is logged once for each method",
                     method,

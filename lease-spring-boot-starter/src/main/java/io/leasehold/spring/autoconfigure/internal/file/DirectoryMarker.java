@@ -58,13 +58,13 @@ record DirectoryMarker(String kind, String lease) {
                             + ", but this configuration would create"
                             + " a second one in " + directory + ", without the checkpoints"
                             + (kind.equals("lease") ? " and with a leader of its own." : "."),
-                    "Set " + setting.apply(other) + " to keep it in its place, and give each new lease a directory"
-                            + " outside that one. Do the latter for a separate environment too. If the existing one is no longer needed, stop all instances that use it, and delete its"
-                            + " files.");
+                    "Set " + setting.apply(other) + " to keep it in its place. Put any other lease or environment"
+                            + " in a directory outside that one. If you no longer need the existing " + kind
+                            + ", stop all instances that use it, and delete its files.");
         }
         LOG.warn(
-                "The {} '{}' exists twice. This instance uses {}, and shares nothing with instances that use {}. Once"
-                        + " there are none, delete {}",
+                "The {} '{}' exists twice. This instance uses {}, and shares nothing with instances that use {}. When"
+                        + " no instance uses that directory any more, delete {}",
                 kind,
                 lease,
                 directory,

@@ -123,7 +123,8 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
                             + ", but several leases cannot share one object.",
                     "Remove it. Each object is then named after its lease. If the lease is in use, name it '"
                             + objectName + "' in " + (namedLeases ? "lease.leases" : "lease.name")
-                            + ", or old and new instances would both lead. If its state is in another store, stop all instances and move the state too.");
+                            + ". Otherwise old and new instances would both lead. If the lease's state is in another"
+                            + " store, stop all instances and move the state too.");
         }
         return objectName;
     }
