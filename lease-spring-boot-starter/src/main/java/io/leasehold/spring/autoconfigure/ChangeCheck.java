@@ -81,15 +81,16 @@ record ChangeCheck(
             return;
         }
         long epoch = state.head().epoch();
-        boolean isHeld = holderOf(found) != null;
+        boolean isBehindLeader =
+                holderOf(found) != null && epoch < record.state().epoch();
         String problem = "The state at " + state.location() + " lacks the checkpoints that " + record.holder()
                 + " has written for the lease '" + settings.name() + "'.";
         String action = "If you have changed lease.state.store, lease.state.path, lease.jdbc.state-table or the lease's"
                 + " name, undo that, or stop all instances and move the state." + MANUAL;
-        if (isHeld && epoch == 0) {
+        if (isBehindLeader && (epoch == 0 || !state.isTransactional())) {
             throw new LeaseConfigurationException(
                     problem, action + " If you changed none of these, mount or restore the state.");
-        } else if (epoch == 0 || (isHeld && epoch < record.state().epoch())) {
+        } else if (epoch == 0 || isBehindLeader) {
             // An older state can be right, because a restored database takes its checkpoints back with it.
             LOG.warn("{} {}", problem, action);
         }
