@@ -66,8 +66,6 @@ final class StoreCheck implements SmartInitializingSingleton, ApplicationListene
                     .flatMap(findings -> findings.find().stream())
                     .forEach(finding -> print(finding.result(), finding.text()));
             SocketTimeouts.warnings(context.getBeanFactory()).forEach(warning -> print(Result.WARN, warning));
-        }
-        if (status == 0) {
             beans(ConfiguredStores.class).forEach(this::checkChanges);
         }
         exit.accept(status);

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -28,12 +29,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.util.FileSystemUtils;
 
 /** Starts an instance with a new configuration beside a leader with the old one, for each row of one table. */
 @NullMarked
@@ -149,13 +152,25 @@ class ConfigurationChangesTest {
     }
 
     @Test
-    void theCheckCommandFailsWhereTheStartWould(CapturedOutput log) throws Exception {
+    void aRollbackToAnOlderStateInFilesIsRefused() throws Exception {
+        lead("file", "").close();
+        FileSystemUtils.copyRecursively(
+                Path.of(instances.resolve("$DIR/orders/state")), Path.of(instances.resolve("$DIR/moved")));
+        LeaseStore lease = lead("file", "state.path=$DIR/moved").getBean(LeaseStore.class);
+        await().until(() -> requireNonNull(lease.read().record()).state().epoch() > 1);
+
+        assertThatThrownBy(() -> instances.start("file", "")).hasStackTraceContaining("move the state");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, move the state"})
+    void theCheckCommandFailsWhereTheStartWould(String change, String text, CapturedOutput log) throws Exception {
         lead("jdbc", "");
         List<Integer> exitCodes = new ArrayList<>();
         instances.onExit(exitCodes::add);
 
-        assertThatThrownBy(() -> instances.start("jdbc", "leases.orders.partitions=1 check=true"))
-                .hasStackTraceContaining("still holds");
+        assertThatThrownBy(() -> instances.start("jdbc", change + " check=true"))
+                .hasStackTraceContaining(text);
 
         assertThat(exitCodes).containsExactly(1);
         assertThat(log).contains("fail  configuration: ");
