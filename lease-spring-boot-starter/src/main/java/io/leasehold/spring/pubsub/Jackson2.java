@@ -1,21 +1,42 @@
 package io.leasehold.spring.pubsub;
 
 import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.deser.BasicDeserializerFactory;
+import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
+import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.exc.PropertyBindingException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.value.JsonMismatch;
 import io.leasehold.internal.value.JsonMismatch.Kind;
 import io.leasehold.internal.value.JsonMismatch.Step;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
 import org.springframework.util.function.ThrowingFunction;
+import tools.jackson.databind.json.JsonMapper;
 
 /** All use of Jackson 2, which is optional. The signatures have none of its types, so that callers load without it. */
 final class Jackson2 {
@@ -27,9 +48,95 @@ final class Jackson2 {
         return "JSON".equals(((ObjectMapper) mapper).getFactory().getFormatName());
     }
 
+    /**
+     * Doesn't change the mapper. The application may have declared it for another purpose, with Jackson's defaults.
+     * These reject unknown fields and {@code java.time}, unlike those of Spring Boot and Jackson 3.
+     *
+     * @param strict whether the application has asked to reject unknown fields
+     */
+    static <T> ThrowingFunction<byte[], T> reader(Object bean, Class<T> type, boolean strict) {
+        ObjectMapper own = (ObjectMapper) bean;
+        // Spring's builder turns this feature and the strictness off, so its mappers are strict only on request.
+        boolean lenient = !strict && own.isEnabled(MapperFeature.DEFAULT_VIEW_INCLUSION);
+        ObjectReader asItIs = readerOf(own, type, lenient);
+        Supplier<ObjectReader> completed = SingletonSupplier.of(() -> readerOf(withModules(own), type, lenient));
+        return json -> {
+            try {
+                return asItIs.readValue(json);
+            } catch (InvalidDefinitionException unsupportedType) {
+                return completed.get().readValue(json);
+            }
+        };
+    }
+
     /** By default, this version would read the first of two objects, and drop the second. */
-    static <T> ThrowingFunction<byte[], T> reader(Object mapper, Class<T> type) {
-        return ((ObjectMapper) mapper).readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)::readValue;
+    private static ObjectReader readerOf(ObjectMapper mapper, Class<?> type, boolean lenient) {
+        ObjectReader reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        return lenient && mapper.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                ? reader.withHandler(new ExtraFields())
+                : reader;
+    }
+
+    /** A later module takes precedence, so the application's deserializers are added again. */
+    @SuppressWarnings("serial")
+    private static ObjectMapper withModules(ObjectMapper own) {
+        List<Deserializers> custom = new ArrayList<>();
+        if (own.getDeserializationContext().getFactory() instanceof BasicDeserializerFactory factory) {
+            factory.getFactoryConfig().deserializers().forEach(each -> custom.add(0, each));
+        }
+        // The method copy() refuses most subclasses.
+        return new ObjectMapper(own) {}.registerModule(adding(List.of(new Times())))
+                .registerModules(ObjectMapper.findModules(ObjectMapper.class.getClassLoader()))
+                .registerModule(adding(custom));
+    }
+
+    @SuppressWarnings("serial")
+    private static SimpleModule adding(List<Deserializers> deserializers) {
+        return new SimpleModule(UUID.randomUUID().toString()) {
+            @Override
+            public void setupModule(SetupContext context) {
+                deserializers.forEach(context::addDeserializers);
+            }
+        };
+    }
+
+    /** Skips an unknown field, unless it is a known one in another naming strategy. That field would silently be null. */
+    private static final class ExtraFields extends DeserializationProblemHandler {
+        @Override
+        public boolean handleUnknownProperty(
+                DeserializationContext context, JsonParser parser, JsonDeserializer<?> reader, Object bean, String name)
+                throws IOException {
+            Collection<Object> known = Objects.requireNonNullElse(reader.getKnownPropertyNames(), List.of());
+            if (known.stream().anyMatch(field -> letters(field).equalsIgnoreCase(letters(name)))) {
+                return false;
+            }
+            parser.skipChildren();
+            return true;
+        }
+
+        private static String letters(Object name) {
+            return name.toString().replace("_", "").replace("-", "").replace(".", "");
+        }
+    }
+
+    /** Lets Jackson 3 read the types of {@code java.time} if the module for them isn't on the class path. */
+    private static final class Times extends Deserializers.Base {
+        @Override
+        public @Nullable JsonDeserializer<?> findBeanDeserializer(
+                JavaType type, DeserializationConfig config, BeanDescription description) {
+            if (!type.getRawClass().getPackageName().equals("java.time")) {
+                return null;
+            }
+            return new JsonDeserializer<Object>() {
+                @Override
+                public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+                    String json = parser.currentToken().isNumeric()
+                            ? parser.getText()
+                            : context.readTree(parser).toString();
+                    return JsonMapper.shared().readValue(json, type.getRawClass());
+                }
+            };
+        }
     }
 
     static Optional<JsonMismatch> mismatch(Throwable failure) {

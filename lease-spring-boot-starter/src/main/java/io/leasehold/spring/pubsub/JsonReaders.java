@@ -3,6 +3,7 @@ package io.leasehold.spring.pubsub;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.value.JsonMismatch;
 import io.leasehold.store.LeaseConfigurationException;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
@@ -16,7 +17,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.ResolvableType;
@@ -32,39 +36,59 @@ final class JsonReaders {
     private static final boolean JACKSON_2 =
             ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", JsonReaders.class.getClassLoader());
 
+    private static final Set<String> FOR_WRITING = Set.of("JsonSerialize", "JsonAppend");
+
     private JsonReaders() {}
 
     /**
      * Jackson 3 comes first: Spring Boot 4 prefers it, and on 3.5 only the application can have defined its bean. But each
-     * version ignores the other's annotations, such as {@code @JsonNaming}, so those decide if the type has any.
+     * version ignores the other's annotations, such as {@code @JsonNaming}, so those decide if they affect reading.
      */
-    static <T> ThrowingFunction<byte[], T> of(Class<T> type, BeanFactory beans) {
+    static <T> ThrowingFunction<byte[], T> of(Class<T> type, ListableBeanFactory beans) {
         Set<String> annotations = new HashSet<>();
         collectAnnotationPackages(ResolvableType.forClass(type), new HashSet<>(), annotations);
         boolean for3 = annotations.contains("tools.jackson.databind.annotation");
         boolean for2 = annotations.contains("com.fasterxml.jackson.databind.annotation");
 
-        List<ThrowingFunction<byte[], T>> readers = ofJackson3(type, beans);
-        if (JACKSON_2 && (for2 == for3 ? readers.isEmpty() : for2)) {
-            List<ThrowingFunction<byte[], T>> older = candidates(beans, Jackson2.MAPPER, Jackson2::readsJson).stream()
-                    .map(mapper -> Jackson2.reader(mapper, type))
-                    .toList();
-            readers = older.isEmpty() ? readers : older;
+        List<?> mappers = ofJackson3(beans);
+        if (JACKSON_2 && (for2 == for3 ? mappers.isEmpty() : for2)) {
+            List<?> older = candidates(beans, Jackson2.MAPPER, Jackson2::readsJson);
+            mappers = older.isEmpty() ? mappers : older;
         }
-        if (readers.size() == 1) {
-            return readers.get(0);
+        if (mappers.size() == 1) {
+            return ofBean(mappers.get(0), type, beans);
         }
-        if (!readers.isEmpty()) {
+        if (!mappers.isEmpty()) {
             LOG.warn(
                     "A default mapper reads Pub/Sub messages as {}, because there are several mapper beans. Mark one as @Primary",
                     type.getName());
-        } else if (hasJacksonProperties(beans)) {
+        } else if (property(beans, "spring.jackson", Bindable.mapOf(String.class, Object.class))
+                .isBound()) {
             LOG.warn(
                     "A default mapper reads Pub/Sub messages as {}, and ignores spring.jackson.*, because there is no mapper bean"
                             + " for this type. Add spring-boot-starter-json, or define a JsonMapper bean",
                     type.getName());
+        } else {
+            LOG.info("A default mapper of Jackson 3 reads Pub/Sub messages as {}", type.getName());
         }
         return ofDefaultMapper(type);
+    }
+
+    private static <T> ThrowingFunction<byte[], T> ofBean(Object mapper, Class<T> type, ListableBeanFactory beans) {
+        String name = Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, mapper.getClass()))
+                .filter(each -> mapper.equals(beans.getBean(each)))
+                .findFirst()
+                .orElse(mapper.getClass().getName());
+        boolean isJackson3 = mapper instanceof ObjectMapper;
+        LOG.info("The bean '{}' of Jackson {} reads Pub/Sub messages as {}", name, isJackson3 ? 3 : 2, type.getName());
+        if (isJackson3) {
+            return ((ObjectMapper) mapper).readerFor(type)::readValue;
+        }
+        boolean strict = Stream.of("spring.jackson", "spring.jackson2")
+                .map(prefix -> prefix + ".deserialization.fail-on-unknown-properties")
+                .anyMatch(
+                        key -> property(beans, key, Bindable.of(Boolean.class)).orElse(false));
+        return Jackson2.reader(mapper, type, strict);
     }
 
     /** Also finds the failure of a converter that uses Jackson. */
@@ -78,17 +102,14 @@ final class JsonReaders {
         return JsonMismatch.ofJackson3(cause).or(() -> JACKSON_2 ? Jackson2.mismatch(cause) : Optional.empty());
     }
 
-    private static <T> List<ThrowingFunction<byte[], T>> ofJackson3(Class<T> type, BeanFactory beans) {
+    private static List<ObjectMapper> ofJackson3(BeanFactory beans) {
         JsonMapper unique = beans.getBeanProvider(JsonMapper.class).getIfUnique();
-        List<ObjectMapper> mappers = unique != null
+        return unique != null
                 ? List.of(unique)
                 : candidates(
                         beans,
                         ObjectMapper.class,
                         mapper -> "JSON".equals(mapper.tokenStreamFactory().getFormatName()));
-        return mappers.stream()
-                .<ThrowingFunction<byte[], T>>map(mapper -> mapper.readerFor(type)::readValue)
-                .toList();
     }
 
     /** The mappers for XML and YAML are subclasses of the one for JSON. */
@@ -111,12 +132,9 @@ final class JsonReaders {
         }
     }
 
-    private static boolean hasJacksonProperties(BeanFactory beans) {
+    private static <V> BindResult<V> property(BeanFactory beans, String name, Bindable<V> type) {
         Environment environment = beans.getBeanProvider(Environment.class).getIfUnique();
-        return environment != null
-                && Binder.get(environment)
-                        .bind("spring.jackson", Bindable.mapOf(String.class, Object.class))
-                        .isBound();
+        return (environment == null ? new Binder() : Binder.get(environment)).bind(name, type);
     }
 
     private static void collectAnnotationPackages(ResolvableType type, Set<Type> seen, Set<String> packages) {
@@ -131,8 +149,9 @@ final class JsonReaders {
             Stream.<AnnotatedElement[]>of(new Class<?>[] {raw}, raw.getDeclaredFields(), raw.getDeclaredMethods())
                     .flatMap(Stream::of)
                     .flatMap(member -> Stream.of(member.getAnnotations()))
-                    .forEach(annotation ->
-                            packages.add(annotation.annotationType().getPackageName()));
+                    .map(Annotation::annotationType)
+                    .filter(annotation -> !FOR_WRITING.contains(annotation.getSimpleName()))
+                    .forEach(annotation -> packages.add(annotation.getPackageName()));
             parts.add(type.getSuperType());
             Stream.of(raw.getDeclaredFields())
                     .filter(field ->

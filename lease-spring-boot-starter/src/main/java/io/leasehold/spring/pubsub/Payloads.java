@@ -13,14 +13,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 
 /** Converts messages to the type that a handler takes. */
 record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter) {
     /** All that the default converter supports. */
     private static final Set<Class<?>> SIMPLE = Set.of(String.class, byte[].class, ByteString.class, ByteBuffer.class);
 
-    static <T> Payloads<T> of(Class<T> type, PubSubTemplate template, BeanFactory beans) {
+    static <T> Payloads<T> of(Class<T> type, PubSubTemplate template, ListableBeanFactory beans) {
         if (type == PubsubMessage.class) {
             return new Payloads<>(type, type::cast);
         }
@@ -34,7 +34,7 @@ record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter
     }
 
     /** Spring Cloud GCP's own JSON converter needs another major version of Jackson on Spring Boot 3.5. */
-    private static <T> Payloads<T> json(Class<T> type, BeanFactory beans) {
+    private static <T> Payloads<T> json(Class<T> type, ListableBeanFactory beans) {
         Function<byte[], T> reader = JsonReaders.of(type, beans);
         return new Payloads<>(type, message -> reader.apply(message.getData().toByteArray()));
     }

@@ -136,7 +136,7 @@ class PayloadsTest {
         MockEnvironment environment = new MockEnvironment();
         add(environment);
         read(Order.class, JSON);
-        assertThat(output).doesNotContain("default mapper");
+        assertThat(output).doesNotContain("WARN");
 
         environment.setProperty("spring.jackson.property-naming-strategy", "SNAKE_CASE");
         read(Order.class, JSON);
@@ -198,7 +198,10 @@ class PayloadsTest {
             when(template.getPubSubSubscriberTemplate()).thenReturn(subscribers);
             when(subscribers.getMessageConverter()).thenReturn(new JacksonPubSubMessageConverter(jackson3()));
         } else {
-            add(reader.equals("2") ? jackson2() : jackson3());
+            add(
+                    reader.equals("2") ? jackson2() : jackson3(),
+                    new MockEnvironment()
+                            .withProperty("spring.jackson.deserialization.fail-on-unknown-properties", "true"));
         }
 
         assertThatExceptionOfType(PubSubMessageConversionException.class)

@@ -1,0 +1,212 @@
+package io.leasehold.spring.pubsub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.mockito.Mockito.mock;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConversionException;
+import com.google.protobuf.ByteString;
+import com.google.pubsub.v1.PubsubMessage;
+import java.io.IOException;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.OverridingClassLoader;
+import org.springframework.mock.env.MockEnvironment;
+import org.springframework.test.util.ReflectionTestUtils;
+import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.json.JsonMapper;
+
+/** A message is read whole or refused, whatever the application has declared its mapper beans for. */
+@NullMarked
+@ExtendWith(OutputCaptureExtension.class)
+class MapperChoiceTest {
+    private static final Instant TIME = Instant.parse("2030-06-01T02:00:00.123456789Z");
+    private static final String CAMEL = "{'customerName':'A','placedAt':'" + TIME + "'}";
+    private static final String SNAKE = "{'customer_name':'A','placed_at':'" + TIME + "'}";
+    private static final String EXTRA = "{'new':{'a':[1]},'customerName':'A'}";
+
+    record Simple(String customerName) {}
+
+    record Order(String customerName, Instant placedAt) {}
+
+    record Dated(Instant placedAt, LocalDate due) {}
+
+    record Written(
+            @JsonSerialize(using = ToStringSerializer.class) String customerName, Instant placedAt) {}
+
+    record WrittenBy3(
+            @tools.jackson.databind.annotation.JsonSerialize String customerName) {}
+
+    @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+    record Named(String customerName, Instant placedAt) {}
+
+    /** @param expected null if the message has to be refused */
+    record Row(
+            String name,
+            List<Object> beans,
+            Class<?> type,
+            String json,
+            @Nullable Object expected) {
+        Row(String name, List<Object> beans, String json, Object expected) {
+            this(name, beans, expected.getClass(), json, expected);
+        }
+
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
+
+    static List<Row> aMessageIsReadWholeOrRefused() {
+        List<Object> plain = List.of(new ObjectMapper());
+        List<Object> snake = List.of(new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE));
+        List<Object> leftover = List.of(new ObjectMapper(), new JsonMapper());
+        List<Object> leftoverBesideSnake = List.of(
+                new ObjectMapper(),
+                JsonMapper.builder()
+                        .propertyNamingStrategy(new SnakeCaseStrategy())
+                        .build());
+        Order order = new Order("A", TIME);
+        return List.of(
+                new Row("a plain bean and an Instant", plain, CAMEL, order),
+                new Row(
+                        "a plain bean and seconds",
+                        plain,
+                        "{'customerName':'A','placedAt':1906509600.123456789}",
+                        order),
+                new Row("a plain bean and an extra field", plain, EXTRA, new Simple("A")),
+                new Row("a subclass", List.of(new Subclass()), CAMEL, order),
+                new Row("a plain bean and another naming", plain, Order.class, SNAKE, null),
+                new Row("a plain bean and an invalid time", plain, Order.class, "{'placedAt':'soon'}", null),
+                new Row("the bean's naming strategy", snake, SNAKE, order),
+                new Row("@JsonNaming", plain, SNAKE, new Named("A", TIME)),
+                new Row(
+                        "the bean's module",
+                        List.of(withModule()),
+                        "{'placedAt':5,'due':'2030-06-02'}",
+                        new Dated(Instant.ofEpochMilli(5), LocalDate.of(2030, 6, 2))),
+                new Row("strict by property", strictBy("spring.jackson"), Simple.class, EXTRA, null),
+                new Row("strict by Boot 4's property", strictBy("spring.jackson2"), Simple.class, EXTRA, null),
+                new Row("strict by Spring's builder", List.of(strictlyBuilt()), Simple.class, EXTRA, null),
+                new Row("a leftover bean and @JsonSerialize", leftover, CAMEL, new Written("A", TIME)),
+                new Row("the same beside SNAKE_CASE", leftoverBesideSnake, SNAKE, new Written("A", TIME)),
+                new Row("a leftover bean and @JsonNaming", leftover, SNAKE, new Named("A", TIME)),
+                new Row("Jackson 3's @JsonSerialize", snake, "{'customer_name':'A'}", new WrittenBy3("A")));
+    }
+
+    @ParameterizedTest
+    @MethodSource
+    void aMessageIsReadWholeOrRefused(Row row) {
+        if (row.expected == null) {
+            assertThatExceptionOfType(PubSubMessageConversionException.class)
+                    .isThrownBy(() -> read(row.beans, row.type, row.json));
+        } else {
+            assertThat(read(row.beans, row.type, row.json)).isEqualTo(row.expected);
+        }
+    }
+
+    @Test
+    void theBeanIsNamedAndStaysAsItIs(CapturedOutput log) {
+        ObjectMapper plain = new ObjectMapper();
+
+        read(List.of(plain), Order.class, CAMEL);
+        read(List.of(plain, new JsonMapper()), Order.class, CAMEL);
+        read(List.of(), Order.class, CAMEL);
+
+        assertThat(log)
+                .containsSubsequence(
+                        "The bean 'bean0' of Jackson 2 reads Pub/Sub messages as " + Order.class.getName(),
+                        "The bean 'bean1' of Jackson 3 reads",
+                        "A default mapper of Jackson 3 reads");
+        assertThat(plain.getRegisteredModuleIds()).isEmpty();
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> plain.readValue("{\"new\":1}", Simple.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\"2030-06-01T02:00:00.123456789Z\"", "1906509600.123456789"})
+    void timesNeedNoModuleOnTheClassPath(String time) throws ReflectiveOperationException {
+        ClassLoader without = new OverridingClassLoader(getClass().getClassLoader()) {
+            @Override
+            protected boolean isEligibleForOverriding(String name) {
+                return name.startsWith(Jackson2.class.getName())
+                        || name.startsWith(ObjectMapper.class.getPackageName());
+            }
+
+            @Override
+            public Enumeration<URL> getResources(String name) {
+                return Collections.emptyEnumeration();
+            }
+        };
+        Object mapper =
+                without.loadClass(ObjectMapper.class.getName()).getConstructor().newInstance();
+        Function<byte[], Order> reader = Objects.requireNonNull(ReflectionTestUtils.invokeMethod(
+                without.loadClass(Jackson2.class.getName()), "reader", mapper, Order.class, false));
+
+        assertThat(reader.apply(
+                        ("{\"customerName\":\"A\",\"placedAt\":" + time + "}").getBytes(StandardCharsets.UTF_8)))
+                .isEqualTo(new Order("A", TIME));
+    }
+
+    private static Object read(List<Object> all, Class<?> type, String json) {
+        DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+        all.forEach(bean -> beans.registerSingleton("bean" + beans.getSingletonCount(), bean));
+        ByteString data = ByteString.copyFromUtf8(json.replace('\'', '"'));
+        return Payloads.of(type, mock(PubSubTemplate.class), beans)
+                .read(PubsubMessage.newBuilder().setData(data).build());
+    }
+
+    private static List<Object> strictBy(String prefix) {
+        return List.of(
+                new ObjectMapper(),
+                new MockEnvironment().withProperty(prefix + ".deserialization.FAIL_ON_UNKNOWN_PROPERTIES", "true"));
+    }
+
+    @SuppressWarnings("removal")
+    private static ObjectMapper strictlyBuilt() {
+        return org.springframework.http.converter.json.Jackson2ObjectMapperBuilder.json()
+                .failOnUnknownProperties(true)
+                .build();
+    }
+
+    private static ObjectMapper withModule() {
+        return new ObjectMapper().registerModule(new SimpleModule().addDeserializer(Instant.class, new Millis()));
+    }
+
+    private static final class Millis extends JsonDeserializer<Instant> {
+        @Override
+        public Instant deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            return Instant.ofEpochMilli(parser.getLongValue());
+        }
+    }
+
+    private static final class Subclass extends ObjectMapper {
+        private static final long serialVersionUID = 1L;
+    }
+}
