@@ -130,12 +130,23 @@ final class HandlerBackOff {
         if (held.size() == 1) {
             retryAfter(pauseNs);
         }
-        // No new message can arrive now. A small prefetch gets a shorter pause, so that it passes bad messages equally
-        // fast.
-        if (held.size() == prefetch.getAsLong() && held.size() < Subscription.DEFAULT_PREFETCH) {
+        // A small prefetch gets a shorter pause, so that it passes bad messages equally fast. Saved attempts are not
+        // hurried.
+        if (isFull()
+                && held.size() < Subscription.DEFAULT_PREFETCH
+                && (attemptOf(leastTried()) < OWN_ATTEMPTS || !expectsOffer())) {
             long shareNs = longestPauseNs() / Subscription.DEFAULT_PREFETCH * held.size();
             retryAfter(Math.min(shareNs, dueNs - runtime.nowNs()));
         }
+    }
+
+    /** Whether the held messages keep all new ones out. */
+    private boolean isFull() {
+        return held.size() == prefetch.getAsLong();
+    }
+
+    private BasicAcknowledgeablePubsubMessage leastTried() {
+        return Collections.min(held, Comparator.comparingInt(HandlerBackOff::attemptOf));
     }
 
     private void retryAfter(long delayNs) {
@@ -150,11 +161,10 @@ final class HandlerBackOff {
         }
         lastFailingNs = runtime.nowNs();
         pauseNs = Math.min(2 * pauseNs, longestPauseNs());
-        BasicAcknowledgeablePubsubMessage leastTried =
-                Collections.min(held, Comparator.comparingInt(HandlerBackOff::attemptOf));
+        BasicAcknowledgeablePubsubMessage leastTried = leastTried();
         if (attemptOf(leastTried) == 0 || !expectsOffer()) {
             nackAll();
-        } else if (attemptOf(leastTried) < OWN_ATTEMPTS) {
+        } else if (attemptOf(leastTried) < OWN_ATTEMPTS || isFull()) {
             held.remove(leastTried);
             Future<Void> unused = leastTried.nack();
         }
@@ -173,12 +183,14 @@ final class HandlerBackOff {
     }
 
     /**
-     * Describes a back-off that has lasted for a ttl, or returns null. It stops counting if its messages don't come back, because
+     * Describes an outage that has lasted for a ttl, or returns null. It stops counting if its messages don't come back, because
      * they may have been dead-lettered. Also makes up for an alarm that was lost for lack of threads.
      */
     synchronized @Nullable String poll() {
         retryIfDue();
-        boolean lasts = isActive() && lastFailingNs - sinceNs >= ttlNs && runtime.nowNs() - lastFailingNs < 2 * ttlNs;
+        boolean lasts = failing.size() >= OUTAGE
+                && lastFailingNs - sinceNs >= ttlNs
+                && runtime.nowNs() - lastFailingNs < 2 * ttlNs;
         return lasts
                 ? "has handled no message for " + LeaseClock.seconds(ttlNs) + ": " + failures
                         + " deliveries have failed, the last with " + cause

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -95,12 +97,59 @@ class FailingHandlerTest {
     void theNextLeaderGetsTwoOfFiveAttempts() {
         deadLetterPolicy = true;
         start();
-        sendBad(2);
+        sendBad(5);
 
         runFor(35);
 
         assertOffered();
-        assertThat(sent).allSatisfy(message -> assertThat(message.attempts).isEqualTo(3));
+        assertThat(sent).allSatisfy(message -> assertThat(message.attempts).isLessThanOrEqualTo(3));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false, false", "2, true, false", "4, false, false", "5, false, true", "5, true, true"})
+    void onlyFiveFailingMessagesMoveTheLease(int bad, boolean deadLetters, boolean moves) {
+        deadLetterPolicy = deadLetters;
+        start();
+        sendBad(bad);
+
+        runFor(moves ? 35 : 90);
+
+        if (moves) {
+            assertOffered();
+        } else {
+            assertUndisturbed();
+        }
+    }
+
+    /** Only a nack makes room for another message. The fifth delivery is the last before the dead-letter topic. */
+    @ParameterizedTest
+    @CsvSource({"10, true", "10, false", "5, true", "5, false"})
+    void aFullPrefetchLetsNewMessagesInAndSavesAnAttemptForTheNextLeader(int prefetch, boolean delayedOffer) {
+        deadLetterPolicy = true;
+        pubSub.setPrefetch(prefetch);
+        start();
+        sendBad(prefetch);
+
+        if (delayedOffer) {
+            leader.context().getBean(Job.class).run(() -> {
+                for (int round = 0; round < 4; round++) {
+                    int before = deliveries();
+                    runFor(20);
+                    assertThat(deliveries()).isGreaterThan(before);
+                }
+            });
+        } else {
+            for (int second = 0; second < 46 && !pubSub.open().isEmpty(); second++) {
+                runFor(1);
+            }
+        }
+
+        assertOffered();
+        assertThat(sent).allSatisfy(message -> assertThat(message.attempts).isLessThan(5));
+    }
+
+    private int deliveries() {
+        return sent.stream().mapToInt(message -> message.attempts).sum();
     }
 
     @Test
