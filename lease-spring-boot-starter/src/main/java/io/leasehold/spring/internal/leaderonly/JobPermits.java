@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +25,12 @@ import org.slf4j.LoggerFactory;
 final class JobPermits {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
     private static final Duration LONG_WAIT = Duration.ofMinutes(1);
+
+    /**
+     * For the nested calls that keep a connection for longer than a second. They leave most of a default pool of ten to the
+     * running job, the lease and the requests.
+     */
+    private final Semaphore longWaits = new Semaphore(3);
 
     /** The first permit of each job is granted, and the others wait. */
     private final List<Permit> queue = new ArrayList<>();
@@ -79,8 +86,10 @@ final class JobPermits {
         /**
          * Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first, or if
          * the thread holds a connection and has waited for {@link HeldConnections#LONGEST_WAIT}.
+         *
+         * @param nested whether the call is part of the leader's work, which may keep its connection for another minute
          */
-        boolean acquire(LeaseRuntime runtime) {
+        boolean acquire(LeaseRuntime runtime, boolean nested) {
             if (!enqueue()) {
                 return true;
             }
@@ -94,8 +103,24 @@ final class JobPermits {
                         term,
                         method);
                 await(CompletableFuture.anyOf(granted, ended));
+            } else if (nested && !granted.isDone() && longWaits.tryAcquire()) {
+                try {
+                    await(runtime.either(granted, ended, LONG_WAIT));
+                } finally {
+                    longWaits.release();
+                }
             }
             return granted.isDone() && term.isHeld();
+        }
+
+        /** Completes when the running call or the term has ended. */
+        CompletableFuture<?> endOfRun() {
+            synchronized (queue) {
+                Permit holder = holder();
+                return CompletableFuture.anyOf(
+                        holder == null ? released : holder.released,
+                        Terms.of(term).whenEnded());
+            }
         }
 
         private void await(CompletableFuture<?> signal) {

@@ -155,16 +155,19 @@ public final class LeaderOnlyAdvice {
         boolean acquired = false;
         try {
             boolean yields = run != null && !run.waitsForOtherRun();
-            acquired =
-                    yields ? permit.tryAcquire(Objects.requireNonNull(run)::yieldTo) : permit.acquire(lease.runtime());
+            acquired = yields
+                    ? permit.tryAcquire(Objects.requireNonNull(run)::yieldTo)
+                    : permit.acquire(lease.runtime(), nested);
             if (acquired) {
                 return run(term, invocation);
             } else if (yields) {
                 lease.admission().countSkippedCall();
-            } else if (term.isHeld()) {
-                skipped.withConnection(annotated, lease, nested);
-            } else {
+            } else if (!term.isHeld()) {
                 throw notHeld(annotated);
+            } else if (nested) {
+                throw new JobBusyException(annotated, permit.endOfRun());
+            } else {
+                skipped.withConnection(annotated, lease);
             }
             return skip(invocation);
         } finally {

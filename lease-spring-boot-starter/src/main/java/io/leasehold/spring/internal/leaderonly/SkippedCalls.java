@@ -31,17 +31,15 @@ final class SkippedCalls {
         }
     }
 
-    /** @throws IllegalStateException if the call is nested in other work, which must not go on without it */
-    void withConnection(LeaderOnlyMethod method, LeaseWork lease, boolean nested) {
-        String problem = "The job " + method + " is still running, and a caller that may hold a database connection"
-                + " waits for only a second. Call the job outside the transaction and open-in-view, or make it @Async";
-        if (nested) {
-            throw new IllegalStateException(problem);
-        }
+    void withConnection(LeaderOnlyMethod method, LeaseWork lease) {
         lease.admission().countSkippedCall();
         method.requireSkippable();
         if (warnedOfConnection.add(method)) {
-            LOG.warn("{}. The call was skipped. This is logged once for each method", problem);
+            LOG.warn(
+                    "The job {} is still running, and a caller that may hold a database connection waits for only a"
+                            + " second. Call the job outside the transaction and open-in-view, or make it @Async. The call was"
+                            + " skipped. This is logged once for each method",
+                    method);
         }
     }
 }

@@ -9,6 +9,7 @@ import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -185,13 +187,36 @@ class WaitingCallersTest {
         assertThat(cluster.attempts()).hasSize(2);
     }
 
+    /** Each caller has a connection of a pool of ten, and the job runs for 25 more seconds. */
+    @ParameterizedTest
+    @CsvSource({"false, 1, 0", "false, 12, 0", "true, 1, 1", "true, 3, 3", "true, 12, 3"})
+    void onlyAFewCallsOfTheLeadersOwnWorkKeepTheirConnection(boolean nested, int callers, int served) throws Exception {
+        Runnable call = nested ? () -> service.onLeader(() -> service.write(job)) : () -> service.write(job);
+        List<Future<Boolean>> calls =
+                Stream.generate(() -> start(call)).limit(callers).toList();
+        clock.advanceUntil(
+                SECOND.dividedBy(4), () -> calls.stream().filter(Future::isDone).count() >= callers - served);
+
+        clock.advance(Duration.ofSeconds(25));
+        assertThat(new JdbcTemplate(pool).queryForObject("select 1", Integer.class))
+                .isOne();
+        proceed.complete(true);
+
+        await().until(() -> calls.stream().allMatch(Future::isDone));
+        assertThat(cluster.attempts()).hasSize(1 + served);
+        assertThat(calls.stream().filter(each -> catchThrowable(each::get) != null))
+                .hasSize(nested ? callers - served : 0);
+    }
+
     @Test
-    void aNestedCallThrows() {
+    void aNestedCallThrowsAfterAMinute() {
         Future<Boolean> call = start(() -> service.onLeader(() -> service.write(job)));
 
-        assertThatThrownBy(() -> finish(call))
+        clock.advanceUntil(Duration.ofSeconds(10), call::isDone);
+
+        assertThatThrownBy(call::get)
                 .cause()
-                .isExactlyInstanceOf(IllegalStateException.class)
+                .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("Cron.run is still running");
     }
 

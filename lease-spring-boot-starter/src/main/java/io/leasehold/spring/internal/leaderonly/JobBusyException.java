@@ -1,0 +1,37 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.internal.Causes;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+
+/** Fails a nested call that can't keep its database connection until the job is free. */
+public final class JobBusyException extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient CompletableFuture<?> endOfRun;
+
+    JobBusyException(LeaderOnlyMethod job, CompletableFuture<?> endOfRun) {
+        super("The job " + job + " is still running. At most three callers wait for a job with a database connection,"
+                + " and for only a minute. Call the job outside the transaction, or make it @Async");
+        this.endOfRun = endOfRun;
+    }
+
+    /**
+     * Waits for the job that has failed a message, now that the message's connection is back in the pool. Otherwise the
+     * container would use up its retries during one run, and drop the message.
+     */
+    public static void awaitJobOf(Throwable failure) {
+        for (Throwable cause : Causes.of(failure)) {
+            if (cause instanceof JobBusyException busy && !ThreadTransaction.holdsConnection()) {
+                try {
+                    busy.endOfRun.get();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                } catch (ExecutionException e) {
+                    throw new IllegalStateException(e);
+                }
+            }
+        }
+    }
+}

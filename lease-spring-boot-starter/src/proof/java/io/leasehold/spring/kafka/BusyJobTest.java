@@ -1,0 +1,159 @@
+package io.leasehold.spring.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.HikariPoolMXBean;
+import io.leasehold.TestClock;
+import io.leasehold.internal.Workers;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.JobCluster;
+import io.leasehold.spring.support.KafkaNode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
+import org.springframework.context.ApplicationContext;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.annotation.TopicPartition;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.annotation.Transactional;
+
+/** Transactional listeners call a running job. Kafka's default error handler drops a record after ten attempts. */
+@NullMarked
+class BusyJobTest {
+    private static final int PARTITIONS = 12;
+    private static final KafkaNode KAFKA = new KafkaNode(PARTITIONS);
+
+    @BeforeAll
+    static void startBroker() throws Exception {
+        KAFKA.start();
+    }
+
+    @AfterAll
+    static void stopBroker() throws Exception {
+        KAFKA.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, PARTITIONS})
+    void noRecordIsDroppedAndThePoolStaysUsable(int threads) throws Exception {
+        String topic = "orders-" + UUID.randomUUID();
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        try (JobCluster cluster = new JobCluster()) {
+            cluster.set(
+                    "topic=" + topic,
+                    "spring.kafka.bootstrap-servers=" + KAFKA.address(),
+                    "spring.kafka.listener.concurrency=" + threads,
+                    "spring.kafka.listener.poll-timeout=200ms",
+                    "spring.kafka.consumer.fetch-max-wait=50ms",
+                    "spring.kafka.consumer.auto-offset-reset=earliest");
+            ApplicationContext context = cluster.lead("01 00:00", Job.class, Orders.class, Seen.class)
+                    .context();
+            Seen seen = context.getBean(Seen.class);
+            TestClock clock = context.getBean(TestClock.class);
+            HikariPoolMXBean pool = context.getBean(HikariDataSource.class).getHikariPoolMXBean();
+            cluster.inEachRun(end::join);
+            Workers.SHARED.execute(context.getBean("job", Runnable.class));
+            await().until(() -> cluster.attempts().size() == 1);
+            try {
+                publishToEachPartition(topic);
+                int refused = Math.max(0, threads - 3);
+                await().until(() -> seen.deliveries.get() >= threads && seen.failures.get() >= refused);
+                AtomicInteger seconds = new AtomicInteger();
+                clock.advanceUntil(Duration.ofSeconds(1), () -> seconds.incrementAndGet() > 25);
+
+                // The job, the lease and three listener threads.
+                await().until(() -> pool.getActiveConnections() <= 6 && pool.getThreadsAwaitingConnection() == 0);
+                assertThat(seen.failures).hasValue(refused);
+                assertThat(seen.deliveries).as("no retry during the run").hasValue(threads);
+            } finally {
+                end.complete(true);
+            }
+
+            await().untilAsserted(() -> assertThat(seen.done).hasSize(PARTITIONS));
+        }
+    }
+
+    private static void publishToEachPartition(String topic) {
+        var producers = new DefaultKafkaProducerFactory<>(
+                Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, KAFKA.address()),
+                new StringSerializer(),
+                new StringSerializer());
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            new KafkaTemplate<>(producers)
+                    .send(topic, partition, "key", "order " + partition)
+                    .join();
+        }
+        producers.destroy();
+    }
+
+    static class Seen {
+        final AtomicInteger deliveries = new AtomicInteger();
+        final AtomicInteger failures = new AtomicInteger();
+        final Set<String> done = ConcurrentHashMap.newKeySet();
+    }
+
+    static class Job implements Runnable {
+        private final JobCluster.Work work;
+
+        Job(JobCluster.Work work) {
+            this.work = work;
+        }
+
+        @Override
+        @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        @Transactional
+        public void run() {
+            try {
+                work.run();
+            } catch (Exception e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+
+    @ImportAutoConfiguration(KafkaAutoConfiguration.class)
+    static class Orders {
+        private final Runnable job;
+        private final Seen seen;
+
+        Orders(Job job, Seen seen) {
+            this.job = job;
+            this.seen = seen;
+        }
+
+        @LeaderOnly
+        @Transactional
+        @KafkaListener(
+                id = "orders",
+                groupId = "${topic}",
+                topicPartitions = @TopicPartition(topic = "${topic}", partitions = "0-11"))
+        public void receive(String order) {
+            seen.deliveries.incrementAndGet();
+            try {
+                job.run();
+            } catch (IllegalStateException e) {
+                seen.failures.incrementAndGet();
+                throw e;
+            }
+            seen.done.add(order);
+        }
+    }
+}
