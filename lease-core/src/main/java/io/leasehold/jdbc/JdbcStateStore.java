@@ -223,7 +223,12 @@ public final class JdbcStateStore extends ConditionalStateStore {
     protected Storage storage() {
         try {
             Dialect dialect = dialect();
-            return call(session -> TableFacts.read(session, dialect, table)).since(termTable);
+            TableFacts facts = call(session -> TableFacts.read(session, dialect, table));
+            Storage storage = facts.since(termTable);
+            // No restore outlasts its server. Such a table was only rebuilt, and a crash has lost its last writes.
+            return storage == Storage.RESTORING && call(session -> dialect.predatesStart(session, facts.creation()))
+                    ? Storage.REPLACED
+                    : storage;
         } catch (SQLException e) {
             throw failure("could not be read", e);
         }

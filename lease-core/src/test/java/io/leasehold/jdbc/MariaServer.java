@@ -22,17 +22,20 @@ public final class MariaServer {
 
     private static @Nullable MariaServer shared;
 
+    private final Path directory;
+    private final List<String> command;
     private final int port;
+    private volatile Process process;
 
-    private MariaServer(int port) {
+    private MariaServer(Path directory, List<String> command, int port) throws IOException {
+        this.directory = directory;
+        this.command = command;
         this.port = port;
+        this.process = begin(directory, command);
     }
 
     static synchronized int port() {
         if (shared == null) {
-            Requirements.require(
-                    Files.isExecutable(Path.of(SERVER)) && Files.isExecutable(Path.of(INSTALL)),
-                    "MariaDB (mariadb-server) is not installed");
             shared = start();
         }
         return shared.port;
@@ -47,7 +50,22 @@ public final class MariaServer {
         return "jdbc:mariadb://127.0.0.1:" + port + "/leasehold";
     }
 
-    private static MariaServer start() {
+    int ownPort() {
+        return port;
+    }
+
+    /** Kills the server, and starts it again. */
+    void crash() throws IOException, InterruptedException {
+        process.destroyForcibly().waitFor();
+        process = begin(directory, command);
+        awaitServer(process, port);
+    }
+
+    /** Starts a server that no other test uses. */
+    static MariaServer start() {
+        Requirements.require(
+                Files.isExecutable(Path.of(SERVER)) && Files.isExecutable(Path.of(INSTALL)),
+                "MariaDB (mariadb-server) is not installed");
         try {
             Path directory = Files.createTempDirectory("leasehold-mariadb-");
             Path data = directory.resolve("data");
@@ -68,7 +86,7 @@ public final class MariaServer {
                         "MariaDB could not be set up: " + Files.readString(directory.resolve("log")));
             }
             int port = Ports.reserve();
-            Process server = begin(
+            MariaServer server = new MariaServer(
                     directory,
                     List.of(
                             SERVER,
@@ -83,10 +101,11 @@ public final class MariaServer {
                             "--innodb-flush-log-at-trx-commit=0",
                             "--innodb-doublewrite=OFF",
                             "--innodb-log-file-size=8M",
-                            "--skip-name-resolve"));
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server, directory)));
-            awaitServer(server, port);
-            return new MariaServer(port);
+                            "--skip-name-resolve"),
+                    port);
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server.process, directory)));
+            awaitServer(server.process, port);
+            return server;
         } catch (IOException e) {
             throw new IllegalStateException(e);
         } catch (InterruptedException e) {

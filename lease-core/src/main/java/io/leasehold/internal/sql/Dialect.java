@@ -66,6 +66,11 @@ public abstract class Dialect {
         return null;
     }
 
+    /** Whether a table is older than the server's last start. The argument is the first of the {@link #tableFacts}. */
+    public boolean predatesStart(SqlSession session, String creation) throws SQLException {
+        return false;
+    }
+
     /** Upgrades the state table of an earlier release. Leasehold also works without the upgrade. */
     public void upgradeStateTable(Connection connection, String stateTable) throws SQLException {}
 

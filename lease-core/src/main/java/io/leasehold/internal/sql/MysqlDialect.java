@@ -1,6 +1,7 @@
 package io.leasehold.internal.sql;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -97,6 +98,16 @@ class MysqlDialect extends Dialect {
                 concat_ws('/', @@server_id, @@hostname, @@port) from information_schema.tables
                 where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and table_type <> 'VIEW'
                 """;
+    }
+
+    /** Reads the uptime last, so that a delay can only make the start seem earlier. */
+    @Override
+    public boolean predatesStart(SqlSession session, String creation) throws SQLException {
+        long now = Long.parseLong(session.value("select unix_timestamp()"));
+        try (PreparedStatement statement = session.prepare("show global status like 'Uptime'");
+                ResultSet uptime = statement.executeQuery()) {
+            return uptime.next() && creation.matches("\\d+") && Long.parseLong(creation) < now - uptime.getLong(2);
+        }
     }
 
     static long packetBytes(SqlSession session) throws SQLException {
