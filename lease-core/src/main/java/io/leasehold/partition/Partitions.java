@@ -3,6 +3,7 @@ package io.leasehold.partition;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.partition.PartitionWiring;
+import io.leasehold.internal.partition.work.ActionId;
 import io.leasehold.internal.partition.work.ForEach;
 import io.leasehold.internal.partition.work.PartitionRunner.Callbacks;
 import io.leasehold.internal.state.CheckpointEdit;
@@ -235,35 +236,67 @@ public final class Partitions implements AutoCloseable {
      * Runs an action for each partition that this instance works on, one after the other. A partition goes to another instance
      * only after the action for it has returned. If the action throws for one partition, it still runs for the
      * others, and then the exception is thrown as it is, also a checked exception or an error. An action that hangs blocks the
-     * others; {@link #forEach(Executor, Consumer)} avoids that.
+     * others; {@link #forEach(String, Executor, Consumer)} avoids that.
      *
-     * <p>An action runs once at a time on a partition. The partition is skipped while another thread runs the same lambda with the
-     * same captured objects. With other objects, the action waits for its turn. It fails with an {@link IllegalStateException} if
-     * the wait exceeds {@code lease.stuck-after}, or if the thread is interrupted. In a Spring transaction, the limit is
-     * one second. Lambdas that have captured
-     * different implementations of a functional interface are different actions, and don't wait for each other.
+     * <p>A partition is skipped while another thread runs an action of the same name on it. Actions with different names are
+     * independent, and can overlap.
      *
+     * @param name identifies the work, such as {@code "send " + table}
      * @param action the action; it is skipped for a partition whose work has to stop
      */
-    public void forEach(Consumer<Partition> action) {
-        forEach.run(wiring.workedOn(), action);
+    public void forEach(String name, Consumer<Partition> action) {
+        forEach.run(wiring.workedOn(), ActionId.named(name), action);
     }
 
     /**
      * Submits an action for each partition that this instance works on, and returns without waiting for them. A partition goes
      * to another instance only after its action has returned. An exception of an action is logged.
      *
-     * <p>A partition is skipped while the same action is still queued or running for it. So an action that hangs takes one
-     * thread, and blocks no other partition. Two actions are the same if they are of the same class, as are those of one lambda
-     * expression, unless they have captured different implementations of a functional interface.
+     * <p>A partition is skipped while an action of the same name is still queued or running for it. So an action that hangs
+     * takes one thread, and blocks no other partition. Actions with different names are independent, and can overlap.
      *
+     * @param name identifies the work, such as {@code "send " + table}
      * @param executor runs the actions; it must not discard any silently
      * @param action the action; it is skipped for a partition whose work has to stop
      * @throws java.util.concurrent.RejectedExecutionException if the executor refuses an action; the next call begins with
      *     that partition
      */
+    public void forEach(String name, Executor executor, Consumer<Partition> action) {
+        forEach.submit(wiring.workedOn(), executor, ActionId.named(name), action);
+    }
+
+    /**
+     * Like {@link #forEach(String, Consumer)}, but identifies the action by its lambda expression, which runs once at a time
+     * on a partition. If another thread is running it there, the captured variables decide:
+     *
+     * <ul>
+     *   <li>With the same objects, such as {@code this}, the call repeats the running one, and skips the partition.
+     *   <li>With other objects, or with any number, string or other {@link Comparable} value, the call waits for its turn. If 32
+     *       equal calls are already running or waiting, it skips the partition, and a warning is logged once.
+     *   <li>With another implementation of a functional interface, it is a different action, and runs at once.
+     * </ul>
+     *
+     * <p>A wait fails with an {@link IllegalStateException} if it exceeds {@code lease.stuck-after}, or if the thread is
+     * interrupted. In a Spring transaction, the limit is one second.
+     *
+     * @param action the action; it is skipped for a partition whose work has to stop
+     */
+    public void forEach(Consumer<Partition> action) {
+        forEach.run(wiring.workedOn(), ActionId.of(action), action);
+    }
+
+    /**
+     * Like {@link #forEach(String, Executor, Consumer)}, but identifies the action by its class. The actions of one lambda
+     * expression are the same, unless they have captured different implementations of a functional interface. <b>Other captured
+     * values don't count,</b> so a loop that calls this method for several tables skips the later ones. Pass a name in that
+     * case.
+     *
+     * @param executor runs the actions; it must not discard any silently
+     * @param action the action; it is skipped for a partition whose work has to stop
+     * @throws java.util.concurrent.RejectedExecutionException if the executor refuses an action
+     */
     public void forEach(Executor executor, Consumer<Partition> action) {
-        forEach.submit(wiring.workedOn(), executor, action);
+        forEach.submit(wiring.workedOn(), executor, ActionId.of(action), action);
     }
 
     /**

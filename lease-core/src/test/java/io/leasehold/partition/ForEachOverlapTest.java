@@ -7,17 +7,21 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An action runs once at a time on a partition, and no task is dropped for another. */
@@ -28,6 +32,8 @@ class ForEachOverlapTest {
     private final Partitions partitions = cluster.start();
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Boolean> proceed = new CompletableFuture<>();
+
+    private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
 
     private record Caller(Thread thread, FutureTask<Boolean> result) {}
 
@@ -59,31 +65,96 @@ class ForEachOverlapTest {
 
     /** Returns when the call waits or has ended. */
     private Caller sendInBackground(String table) {
-        FutureTask<Boolean> result = new FutureTask<>(() -> send(table), true);
+        return inBackground(() -> send(table));
+    }
+
+    private static Caller inBackground(Runnable call) {
+        FutureTask<Boolean> result = new FutureTask<>(call, true);
         Thread thread = new Thread(result);
         thread.start();
-        await().until(() -> result.isDone() || LockSupport.getBlocker(thread) != null);
+        await().pollInterval(Duration.ofMillis(2))
+                .until(() -> result.isDone() || LockSupport.getBlocker(thread) != null);
         return new Caller(thread, result);
     }
 
-    @Test
-    void theSameActionSkipsOnlyThePartitionOnWhichItIsRunning() throws Exception {
-        Caller first = sendInBackground("a");
+    enum Form {
+        /** A job at a fixed rate. */
+        WITHOUT_ARGUMENT,
+        NAMED,
+        NUMBER,
+        TEXT,
+        ENUM
+    }
 
-        send("a");
-        assertThat(calls).containsExactly("a0", "a1", "a2", "a3", "a4", "a5", "a6", "a7");
+    private void call(Form form, int number, String text) {
+        switch (form) {
+            case WITHOUT_ARGUMENT -> partitions.forEach(partition -> work(partition, ""));
+            case NAMED -> partitions.forEach("refresh", partition -> work(partition, new Object()));
+            case NUMBER -> partitions.forEach(partition -> work(partition, number));
+            case TEXT -> partitions.forEach(partition -> work(partition, text));
+            case ENUM -> partitions.forEach(partition -> work(partition, form));
+        }
+    }
 
+    /** Blocks on partition 0. */
+    private void work(Partition partition, Object argument) {
+        assertThat(busy.add(partition.number()))
+                .as("no overlap with %s", argument)
+                .isTrue();
+        calls.add("p" + partition.number());
+        if (partition.number() == 0) {
+            proceed.join();
+        }
+        busy.remove(partition.number());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"WITHOUT_ARGUMENT, 8, 1", "NAMED, 8, 1", "NUMBER, 8, 8", "TEXT, 8, 8", "ENUM, 8, 8", "NUMBER, 40, 32"})
+    void equalCallsAllRunIfTheyHaveAnArgumentAndNeverPileUp(Form form, int count, int runs) throws Exception {
+        List<Caller> callers = Stream.generate(() -> inBackground(() -> call(form, 7, "a")))
+                .limit(count)
+                .toList();
+
+        assertThat(callers).filteredOn(caller -> !caller.result.isDone()).hasSize(runs);
+        assertThat(calls)
+                .as("a healthy partition isn't delayed")
+                .filteredOn("p1"::equals)
+                .hasSize(count - 1);
         proceed.complete(true);
-        first.result.get();
-        send("a");
-        assertThat(calls).filteredOn("a0"::equals).hasSize(2);
+        for (Caller caller : callers) {
+            caller.result.get();
+        }
+
+        assertThat(calls).filteredOn("p0"::equals).hasSize(runs);
+        assertThat(calls).filteredOn("p7"::equals).hasSize(count);
+    }
+
+    @Test
+    void anExecutorGetsEachNameOnce() {
+        List<Runnable> queued = new ArrayList<>();
+        for (String table : List.of("a", "b", "a")) {
+            partitions.forEach("send " + table, queued::add, partition -> calls.add(table + partition.number()));
+        }
+
+        queued.forEach(Runnable::run);
+
+        assertThat(calls).hasSize(16).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void anotherNameDoesNotWait() {
+        inBackground(() -> call(Form.NAMED, 7, "a"));
+
+        partitions.forEach("other", partition -> calls.add("other" + partition.number()));
+
+        assertThat(calls).hasSize(9).contains("other0");
     }
 
     @Test
     void withOtherValuesItWaitsForItsTurn() throws Exception {
         Caller first = sendInBackground("a");
         Caller second = sendInBackground("b");
-        assertThat(calls).containsExactly("a0");
+        assertThat(calls).contains("a0").doesNotContain("b0");
 
         proceed.complete(true);
         first.result.get();

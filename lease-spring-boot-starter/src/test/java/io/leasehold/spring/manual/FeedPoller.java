@@ -21,7 +21,7 @@ class FeedPoller {
 
     @Scheduled(fixedDelay = 1000)
     void pollAll() {
-        partitions.forEach(executor, this::poll);
+        partitions.forEach("feeds", executor, this::poll);
     }
 
     private void poll(Partition partition) {

@@ -25,7 +25,8 @@ class OutboxSender {
 
     @Scheduled(fixedDelay = 1000)
     void sendAll() {
-        partitions.forEach(partition -> transactions.executeWithoutResult(status -> send(partition.number())));
+        partitions.forEach(
+                "outbox", partition -> transactions.executeWithoutResult(status -> send(partition.number())));
     }
 
     private void send(int partition) {

@@ -8,14 +8,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the actions of {@code forEach} apart. The class of a lambda isn't enough, because a helper may pass several tasks through
+ * Tells the actions of {@code forEach} apart, by their names if they have any. The class of a lambda isn't enough, because a helper may pass several tasks through
  * one lambda. The JDK has no API for the captured values, so they are read from its fields. If that is refused, the lambda equals
  * only itself.
  *
- * @param code the class of the action, and those of the tasks that it has captured
+ * @param code the name; or the class of the action, and those of the tasks that it has captured
  * @param values all else that it has captured
  */
-record ActionId(List<Class<?>> code, List<Object> values) {
+public record ActionId(List<Object> code, List<Object> values) {
 
     /** Equal objects may still be different, such as two empty lists for results. */
     private record Same(@Nullable Object value) {
@@ -30,7 +30,18 @@ record ActionId(List<Class<?>> code, List<Object> values) {
         }
     }
 
-    static ActionId of(Object action) {
+    public static ActionId named(String name) {
+        return new ActionId(List.of(name), List.of());
+    }
+
+    /** Whether it has captured a number, a text or another value that independent calls can have in common. */
+    boolean hasArgument() {
+        return values.stream()
+                .map(value -> value instanceof Same same ? same.value : value)
+                .anyMatch(value -> value == null || value instanceof Comparable);
+    }
+
+    public static ActionId of(Object action) {
         ActionId id = new ActionId(new ArrayList<>(), new ArrayList<>());
         id.add(action);
         return id;

@@ -9,12 +9,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Lets the code of each action run once at a time on one partition. Thread-safe. */
 final class ActionTurns {
+    private static final Logger LOG = LoggerFactory.getLogger(ActionTurns.class);
 
     /** The end of a partition gives no signal. */
     private static final long POLL_MS = 50;
+
+    /** Limits the threads that a fixed rate leaves waiting behind a slow action. */
+    private static final int MAX_EQUAL_CALLS = 32;
 
     private record Turn(ActionId action, Thread thread) {}
 
@@ -24,12 +30,14 @@ final class ActionTurns {
     /** Of those with the same code, the first one runs, and the others wait. */
     private final List<Turn> queue = new CopyOnWriteArrayList<>();
 
+    private boolean warned;
+
     ActionTurns(PartitionContext context, BooleanSupplier ending) {
         this.context = context;
         this.ending = ending;
     }
 
-    /** Skips the body if an equal action is running or waiting on another thread, or if the work has to stop. */
+    /** Skips the body if it repeats an action that another thread is running, or if the work has to stop. */
     void run(ActionId action, Runnable body) {
         Turn own = new Turn(action, Thread.currentThread());
         if (isNext(own)) {
@@ -48,7 +56,21 @@ final class ActionTurns {
     }
 
     private synchronized boolean enqueue(Turn own) {
-        return queue.stream().noneMatch(turn -> turn.action.equals(own.action)) && queue.add(own);
+        long equal =
+                queue.stream().filter(turn -> turn.action.equals(own.action)).count();
+        if (equal >= MAX_EQUAL_CALLS && !warned) {
+            warned = true;
+            LOG.warn(
+                    "{}: forEach skips a partition, because {} equal actions are running or waiting on it. If the action"
+                            + " is periodic, pass a name to forEach. Otherwise limit the concurrent calls",
+                    context.name(),
+                    equal);
+        }
+        return equal < (own.action.hasArgument() ? MAX_EQUAL_CALLS : 1) && queue.add(own);
+    }
+
+    boolean isBusyWith(ActionId action) {
+        return first(action).isPresent();
     }
 
     private Optional<Turn> first(ActionId action) {

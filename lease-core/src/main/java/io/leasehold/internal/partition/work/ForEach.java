@@ -1,6 +1,7 @@
 package io.leasehold.internal.partition.work;
 
 import io.leasehold.partition.Partition;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -12,12 +13,16 @@ import java.util.function.Consumer;
 /** Applies an action to each partition, as {@code Partitions.forEach} describes. Thread-safe. */
 public final class ForEach {
     /** By the code of an action, the partition for which an executor has refused it. */
-    private final Map<List<Class<?>>, Integer> refusedAt = new ConcurrentHashMap<>();
+    private final Map<List<Object>, Integer> refusedAt = new ConcurrentHashMap<>();
 
-    public void run(List<OwnedPartition> held, Consumer<Partition> action) {
-        ActionId id = ActionId.of(action);
+    /** The busy partitions come last, so that a wait for one of them doesn't delay the others. */
+    public void run(List<OwnedPartition> held, ActionId id, Consumer<Partition> action) {
+        List<OwnedPartition> inTurn = new ArrayList<>();
+        List<OwnedPartition> busy = new ArrayList<>();
+        held.forEach(partition -> (partition.isBusyWith(id) ? busy : inTurn).add(partition));
+        inTurn.addAll(busy);
         Throwable failure = null;
-        for (OwnedPartition partition : held) {
+        for (OwnedPartition partition : inTurn) {
             try {
                 partition.run(id, action);
             } catch (Throwable e) {
@@ -44,8 +49,7 @@ public final class ForEach {
     }
 
     /** Begins where the action was refused last. Otherwise an executor with a short queue would never get the higher partitions. */
-    public void submit(List<OwnedPartition> held, Executor executor, Consumer<Partition> action) {
-        ActionId id = ActionId.of(action);
+    public void submit(List<OwnedPartition> held, Executor executor, ActionId id, Consumer<Partition> action) {
         int first = refusedAt.getOrDefault(id.code(), 0);
         List<OwnedPartition> inTurn = held.stream()
                 .sorted(Comparator.comparing(partition -> partition.number() < first))

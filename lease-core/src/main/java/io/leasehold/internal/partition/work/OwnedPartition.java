@@ -58,7 +58,7 @@ public final class OwnedPartition {
     private final InFlight running = new InFlight();
 
     /** The code of the actions that an executor hasn't finished. */
-    private final Set<List<Class<?>>> submitted = ConcurrentHashMap.newKeySet();
+    private final Set<List<Object>> submitted = ConcurrentHashMap.newKeySet();
 
     private final Set<RunningCalls.Call> actions = ConcurrentHashMap.newKeySet();
 
@@ -243,6 +243,10 @@ public final class OwnedPartition {
         } finally {
             running.end();
         }
+    }
+
+    boolean isBusyWith(ActionId id) {
+        return turns.isBusyWith(id);
     }
 
     private void runAction(Consumer<Partition> action) {
