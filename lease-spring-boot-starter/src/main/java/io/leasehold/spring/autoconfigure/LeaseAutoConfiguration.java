@@ -82,7 +82,7 @@ public final class LeaseAutoConfiguration {
         FileStoreFactory files = new FileStoreFactory(
                 properties.fileSettings(
                         LeaseSpec.single(properties, environment).name()),
-                beans.getBeanClassLoader());
+                beans);
         return new ConfiguredStores(
                 properties, environment, Stream.concat(Stream.of(files), factories.stream()), new StoreAdvice(beans));
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.autoconfigure.CheckOutput;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.LeaderState;
@@ -24,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -46,12 +46,11 @@ class FencingCheckTest {
 
     private final String url = newDatabase();
 
-    private final ApplicationContextRunner withoutManager = new ApplicationContextRunner()
+    private final ApplicationContextRunner inProduction = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())
             .withPropertyValues("lease.name=orders", "lease.store=none", "lease.ttl=1h");
 
-    private final ApplicationContextRunner inProduction =
-            withoutManager.withClassLoader(new FilteredClassLoader("org.springframework.test"));
+    private final ApplicationContextRunner withoutManager = inProduction.withBean(TestDetection.MARK, Object.class);
 
     static class Service {
         @Transactional

@@ -3,21 +3,28 @@ package io.leasehold.spring.internal.runtime;
 import io.leasehold.memory.MemoryStateStore;
 import io.leasehold.state.StateStore;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /** Recognizes a test of the application, to which advice for production doesn't apply. */
 public final class TestDetection {
+    /** The bean that marks a context of Spring's test framework. */
+    public static final String MARK = "leaseTestContext";
+
     private TestDetection() {}
 
-    public static boolean isTest(@Nullable ClassLoader application) {
-        return ClassUtils.isPresent("org.springframework.test.context.TestContext", application);
+    public static boolean isTest(ConfigurableListableBeanFactory beans) {
+        return beans.containsBean(MARK);
     }
 
-    /** False with a stored state, because {@code spring-test} can also end up on the class path in production. */
+    /** Also true for a test that starts its own context, and for production with {@code spring-test} on its class path. */
+    public static boolean mayBeTest(ConfigurableListableBeanFactory beans) {
+        return ClassUtils.isPresent("org.springframework.test.context.TestContext", beans.getBeanClassLoader());
+    }
+
+    /** False with a stored state, because such a test is meant to be like production. */
     public static boolean isTestInMemory(ConfigurableListableBeanFactory beans) {
-        if (!isTest(beans.getBeanClassLoader())) {
+        if (!isTest(beans)) {
             return false;
         }
         List<StateStore> stores =

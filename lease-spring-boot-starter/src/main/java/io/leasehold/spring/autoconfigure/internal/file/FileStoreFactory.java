@@ -14,14 +14,14 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * Creates stores in the configured directories. With {@code lease.store=none} and no directory, it creates them in
- * memory. In a test, it also does so if the directory can't be created. In production, that fails the start, because the state
+ * memory. With {@code spring-test} on the class path, it also does so if the directory can't be created. Otherwise that fails the start, because the state
  * may be on a volume that isn't mounted.
  */
 public final class FileStoreFactory implements StoreFactory {
@@ -30,10 +30,12 @@ public final class FileStoreFactory implements StoreFactory {
 
     private final FileSettings files;
     private final boolean inTest;
+    private final boolean mayBeTest;
 
-    public FileStoreFactory(FileSettings files, @Nullable ClassLoader application) {
+    public FileStoreFactory(FileSettings files, ConfigurableListableBeanFactory beans) {
         this.files = files;
-        this.inTest = TestDetection.isTest(application);
+        this.inTest = TestDetection.isTest(beans);
+        this.mayBeTest = TestDetection.mayBeTest(beans);
     }
 
     @Override
@@ -65,13 +67,18 @@ public final class FileStoreFactory implements StoreFactory {
         if (!isStateInMemory(paths)) {
             paths.requireStateInPlace();
         } else if (!paths.isOfInstance()) {
+            String remedy = paths.isStateSet() && !inTest
+                    ? ". Its checkpoints aren't stored. Unless this is a test, mount the volume, and remove spring-test from"
+                            + " the class path, so that a missing volume fails the start"
+                    : "";
             LOG.atLevel(inTest ? Level.INFO : Level.WARN)
                     .log(
-                            "Lease {}: {}, so its state is kept in memory and lost with this process",
+                            "Lease {}: {}, so its state is kept in memory and lost with this process{}",
                             settings.name(),
                             paths.isStateSet()
-                                    ? paths.state() + ", from " + paths.stateProperty() + ", is missing in this test"
-                                    : "it has no state store");
+                                    ? paths.state() + ", from " + paths.stateProperty() + ", is missing"
+                                    : "it has no state store",
+                            remedy);
         }
         return furtherStateStore(settings);
     }
@@ -126,7 +133,7 @@ public final class FileStoreFactory implements StoreFactory {
 
     /** The first member decides for all, so that no partition moves from a stored state into memory. */
     private boolean isMissingInTest(LeasePaths paths, Function<LeasePaths, Path> directory) {
-        if (!inTest) {
+        if (!mayBeTest) {
             return false;
         }
         Path path = directory.apply(paths.first());

@@ -1,0 +1,25 @@
+package io.leasehold.spring.test;
+
+import io.leasehold.spring.internal.runtime.TestDetection;
+import java.util.List;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.test.context.ContextConfigurationAttributes;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.ContextCustomizerFactory;
+import org.springframework.test.context.MergedContextConfiguration;
+
+/** Marks each context that Spring's test framework creates, for {@link TestDetection}. */
+final class TestContextMarker implements ContextCustomizerFactory {
+    @Override
+    public ContextCustomizer createContextCustomizer(Class<?> test, List<ContextConfigurationAttributes> attributes) {
+        return new Mark();
+    }
+
+    /** All marks are equal, so that tests still share their contexts. */
+    private record Mark() implements ContextCustomizer {
+        @Override
+        public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
+            context.getBeanFactory().registerSingleton(TestDetection.MARK, this);
+        }
+    }
+}
