@@ -4,8 +4,10 @@ import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.autoconfigure.CheckOutput;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.support.Replica;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -69,6 +71,39 @@ class SocketTimeoutCheckTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, '', true", "false, &socketTimeout=20, false", "true, '', true", "true, &socketTimeout=20, false"
+    })
+    void aSecondPoolIsCheckedWithoutOpeningIt(boolean inUse, String setting, boolean warns, CapturedOutput log)
+            throws SQLException {
+        String url = Database.POSTGRESQL.create();
+        try (HikariDataSource shop = new HikariDataSource();
+                HikariDataSource archive = new HikariDataSource()) {
+            shop.setJdbcUrl(url);
+            shop.setMinimumIdle(0);
+            archive.setJdbcUrl(url + setting);
+            if (inUse) {
+                archive.getConnection().close();
+            }
+            Replica.start(MemoryStores.lease(), context -> {
+                        context.registerBean(
+                                "archive", DataSource.class, () -> archive, bean -> bean.setDestroyMethodName(""));
+                        context.registerBean("shop", DataSource.class, () -> shop, bean -> {
+                            bean.setPrimary(true);
+                            bean.setDestroyMethodName("");
+                        });
+                    })
+                    .close();
+
+            await().untilAsserted(() -> {
+                assertThat(log).contains("DataSource 'shop' have no socket timeout");
+                assertThat(log.getAll().contains("DataSource 'archive' have no"))
+                        .isEqualTo(warns);
+            });
+            assertThat(archive.isRunning()).isEqualTo(inUse);
+        }
+    }
+
     @Test
     void aTimeoutAmongThePoolsPropertiesCounts() throws SQLException {
         assertThat(CheckOutput.of(runner(Database.POSTGRESQL.create())
@@ -101,7 +136,9 @@ class SocketTimeoutCheckTest {
 
     @Test
     void aTestWithItsStateInMemoryGetsNoWarning() throws SQLException {
-        assertThat(CheckOutput.of(runner(Database.POSTGRESQL.create()).withPropertyValues("lease.store=none")))
+        assertThat(CheckOutput.of(runner(Database.POSTGRESQL.create())
+                        .withBean(TestDetection.MARK, Object.class)
+                        .withPropertyValues("lease.store=none")))
                 .doesNotContain("socket timeout")
                 .contains("exit 0");
     }

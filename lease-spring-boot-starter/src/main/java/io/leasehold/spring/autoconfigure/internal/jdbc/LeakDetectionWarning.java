@@ -1,13 +1,10 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
-import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.jdbc.DataSourceUnwrapper;
-import org.springframework.util.ClassUtils;
 
 /** Warns once if HikariCP will report the connection that a lease keeps as a leak. Thread-safe. */
 final class LeakDetectionWarning {
@@ -25,10 +22,7 @@ final class LeakDetectionWarning {
 
     /** @param kept how long a lease keeps a connection before it replaces it */
     void check(Duration kept) {
-        long thresholdMs = isPresent("com.zaxxer.hikari.HikariDataSource")
-                        && isPresent("org.springframework.boot.jdbc.DataSourceUnwrapper")
-                ? Hikari.thresholdMs(dataSource)
-                : 0;
+        long thresholdMs = HikariPools.leakThresholdMs(dataSource);
         long neededMs = kept.plus(MARGIN).toMillis();
         if (thresholdMs > 0 && thresholdMs < neededMs && warned.compareAndSet(false, true)) {
             LOG.warn(
@@ -38,18 +32,6 @@ final class LeakDetectionWarning {
                     thresholdMs,
                     kept.toMillis(),
                     neededMs);
-        }
-    }
-
-    private static boolean isPresent(String type) {
-        return ClassUtils.isPresent(type, LeakDetectionWarning.class.getClassLoader());
-    }
-
-    /** Loaded only if the optional classes are present. */
-    private static final class Hikari {
-        static long thresholdMs(DataSource dataSource) {
-            HikariDataSource pool = DataSourceUnwrapper.unwrap(dataSource, HikariDataSource.class);
-            return pool == null ? 0 : pool.getLeakDetectionThreshold();
         }
     }
 }

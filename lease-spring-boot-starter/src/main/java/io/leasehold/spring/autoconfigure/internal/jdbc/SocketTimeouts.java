@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -36,14 +37,15 @@ public final class SocketTimeouts {
 
     private SocketTimeouts() {}
 
-    /** Logs the {@link #warnings} on a worker. Creates no lazy bean. */
+    /** Logs the {@link #warnings} on a worker. Creates no lazy bean, and opens no further HikariCP pool. */
     public static void logLater(ConfigurableListableBeanFactory beans) {
         for (String name : beans.getBeanNamesForType(DataSource.class, false, false)) {
             if (beans.containsSingleton(name)
                     && beans.getBean(name) instanceof DataSource found
                     && needsTimeout(name, beans)) {
+                boolean mayOpen = isDefault(name, beans);
                 boolean unused = LeaseRuntime.SYSTEM.tryRun(
-                        () -> check(name, () -> found).ifPresent(LOG::warn));
+                        () -> check(name, () -> found, mayOpen).ifPresent(LOG::warn));
             }
         }
     }
@@ -52,7 +54,7 @@ public final class SocketTimeouts {
     public static List<String> warnings(ConfigurableListableBeanFactory beans) {
         return Stream.of(beans.getBeanNamesForType(DataSource.class))
                 .filter(name -> needsTimeout(name, beans))
-                .flatMap(name -> check(name, () -> beans.getBean(name, DataSource.class)).stream())
+                .flatMap(name -> check(name, () -> beans.getBean(name, DataSource.class), true).stream())
                 .toList();
     }
 
@@ -63,14 +65,18 @@ public final class SocketTimeouts {
     /** Whether the pool holds a state, isn't the application's default, and is injected into no bean. */
     private static boolean isOnlyForLease(String name, ConfigurableListableBeanFactory beans) {
         Object pool = beans.getSingleton(name);
-        boolean hasSeveral = beans.getBeanNamesForType(DataSource.class, false, false).length > 1;
         return pool != null
-                && beans.containsBeanDefinition(name)
-                && beans.getBeanDefinition(name) instanceof AbstractBeanDefinition definition
-                && (!definition.isDefaultCandidate() || (hasSeveral && !definition.isPrimary()))
+                && !isDefault(name, beans)
                 && beans.getDependentBeans(name).length == 0
                 && beans.getBeanProvider(StateStore.class).stream()
                         .anyMatch(store -> pool.equals(store.transactionalDataSource()));
+    }
+
+    private static boolean isDefault(String name, ConfigurableListableBeanFactory beans) {
+        boolean isOnly = beans.getBeanNamesForType(DataSource.class, false, false).length == 1;
+        return !(beans.containsBeanDefinition(name)
+                        && beans.getBeanDefinition(name) instanceof AbstractBeanDefinition definition)
+                || (definition.isDefaultCandidate() && (isOnly || definition.isPrimary()));
     }
 
     private static String warning(String name, String setting) {
@@ -79,10 +85,10 @@ public final class SocketTimeouts {
                 + " your longest statement";
     }
 
-    private static Optional<String> check(String name, Supplier<DataSource> bean) {
+    private static Optional<String> check(String name, Supplier<DataSource> bean, boolean mayOpen) {
         try {
             DataSource dataSource = bean.get();
-            return BoundedCall.run(() -> missingSetting(dataSource), LIMIT, call -> call.cancel(true))
+            return BoundedCall.run(() -> missingSetting(dataSource, mayOpen), LIMIT, call -> call.cancel(true))
                     .map(setting -> warning(name, setting));
         } catch (BeansException | ExecutionException | TimeoutException e) {
             LOG.debug("Can't read the socket timeout of the DataSource '{}'", name, e);
@@ -92,7 +98,15 @@ public final class SocketTimeouts {
         return Optional.empty();
     }
 
-    private static Optional<String> missingSetting(DataSource dataSource) throws SQLException {
+    private static Optional<String> missingSetting(DataSource dataSource, boolean mayOpen) throws SQLException {
+        String closed = mayOpen ? null : HikariPools.settingsIfClosed(dataSource);
+        if (closed != null) {
+            return SETTINGS.keySet().stream()
+                    .filter(product -> closed.contains(":" + product.toLowerCase(Locale.ROOT) + ":")
+                            && !closed.contains("sockettimeout"))
+                    .findAny()
+                    .map(SETTINGS::get);
+        }
         try (Connection connection = dataSource.getConnection()) {
             String setting = SETTINGS.get(connection.getMetaData().getDatabaseProductName());
             return setting != null && connection.getNetworkTimeout() == 0 ? Optional.of(setting) : Optional.empty();

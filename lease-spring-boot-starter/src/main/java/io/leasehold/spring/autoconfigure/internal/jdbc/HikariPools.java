@@ -1,0 +1,35 @@
+package io.leasehold.spring.autoconfigure.internal.jdbc;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.util.Locale;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.jdbc.DataSourceUnwrapper;
+import org.springframework.util.ClassUtils;
+
+/** Reads the settings of a HikariCP pool without opening it. Works without HikariCP, which is optional. */
+final class HikariPools {
+    private HikariPools() {}
+
+    /** Zero for another pool. */
+    static long leakThresholdMs(DataSource dataSource) {
+        HikariDataSource pool = unwrap(dataSource);
+        return pool == null ? 0 : pool.getLeakDetectionThreshold();
+    }
+
+    /** The URL and the names of the driver's properties, in lower case. Null for an open pool, and for another pool. */
+    static @Nullable String settingsIfClosed(DataSource dataSource) {
+        HikariDataSource pool = unwrap(dataSource);
+        return pool == null || pool.isRunning()
+                ? null
+                : (pool.getJdbcUrl() + " " + pool.getDataSourceProperties().keySet()).toLowerCase(Locale.ROOT);
+    }
+
+    private static @Nullable HikariDataSource unwrap(DataSource dataSource) {
+        ClassLoader loader = HikariPools.class.getClassLoader();
+        return ClassUtils.isPresent("com.zaxxer.hikari.HikariDataSource", loader)
+                        && ClassUtils.isPresent("org.springframework.boot.jdbc.DataSourceUnwrapper", loader)
+                ? DataSourceUnwrapper.unwrap(dataSource, HikariDataSource.class)
+                : null;
+    }
+}
