@@ -165,6 +165,11 @@ public class GuardedStreamMessageListenerContainer<K, V extends Record<K, ?>>
                 : null;
     }
 
+    /** Whether a timeout has ended a subscription since the last start. */
+    boolean hasTimedOut() {
+        return subscriptions.values().stream().anyMatch(StreamSubscriber::wasEndedByTimeout);
+    }
+
     /** Whether a subscription keeps reading in vain, because its errors don't cancel it. */
     boolean isDisconnected(long nowNs, Duration ttl) {
         boolean any = false;

@@ -6,6 +6,7 @@ import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -37,18 +38,30 @@ final class LeaseRedisListenersAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean(name = "leaseRedisListeners")
     @SuppressWarnings("rawtypes")
-    ListenerSource leaseRedisListeners(ApplicationContext context) {
+    ListenerSource leaseRedisListeners(ApplicationContext context, ConfigurableListableBeanFactory beans) {
         LeaseRuntime runtime = LeaseRuntime.of(context);
         Map<String, RedisMessageListenerContainer> channels =
                 context.getBeansOfType(RedisMessageListenerContainer.class, false, false);
         Map<String, StreamMessageListenerContainer> streams =
                 context.getBeansOfType(StreamMessageListenerContainer.class, false, false);
-        Collection<RedisConnectionFactory> factories = context.getBeansOfType(
-                        RedisConnectionFactory.class, false, false)
-                .values();
+        Map<String, RedisConnectionFactory> factories =
+                context.getBeansOfType(RedisConnectionFactory.class, false, false);
         return () -> Stream.concat(
                 channels.entrySet().stream().map(bean -> new RedisChannelContainer(bean.getKey(), bean.getValue())),
                 streams.entrySet().stream()
-                        .map(bean -> RedisStreamContainer.of(bean.getKey(), bean.getValue(), runtime, factories)));
+                        .map(bean -> RedisStreamContainer.of(
+                                bean.getKey(),
+                                bean.getValue(),
+                                runtime,
+                                injected(factories, beans.getDependenciesForBean(bean.getKey())))));
+    }
+
+    /** The factories that a container's bean depends on, or else all. Another server's outage says nothing about its stream. */
+    private static Collection<RedisConnectionFactory> injected(
+            Map<String, RedisConnectionFactory> all, String[] dependencies) {
+        List<RedisConnectionFactory> own = Stream.of(dependencies)
+                .flatMap(name -> Stream.ofNullable(all.get(name)))
+                .toList();
+        return own.isEmpty() ? all.values() : own;
     }
 }

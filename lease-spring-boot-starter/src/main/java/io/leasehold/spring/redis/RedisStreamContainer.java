@@ -76,16 +76,33 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
         }
     }
 
-    /** Pings through all factory beans, because the container doesn't expose its own. Blocks up to their timeouts. */
+    /** Pings through the factory beans, because the container doesn't expose its own. Blocks up to their timeouts. */
     boolean serversAnswer() {
+        return !factories.isEmpty() && pingFailure() == null;
+    }
+
+    private @Nullable RuntimeException pingFailure() {
         for (RedisConnectionFactory factory : factories) {
             try (RedisConnection connection = factory.getConnection()) {
                 connection.ping();
             } catch (RuntimeException e) {
-                return false;
+                return e;
             }
         }
-        return !factories.isEmpty();
+        return null;
+    }
+
+    /**
+     * After a timeout, the start fails unless a ping is answered in time. Otherwise a read from a silent server would
+     * look like that of an idle stream, and count as a recovery once it has lasted for a ttl.
+     */
+    @Override
+    protected void start() {
+        RuntimeException failure = container.hasTimedOut() ? pingFailure() : null;
+        if (failure != null && StreamSubscriber.isTimeout(failure)) {
+            throw failure;
+        }
+        super.start();
     }
 
     @Override

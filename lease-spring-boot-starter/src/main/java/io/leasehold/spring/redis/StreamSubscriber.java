@@ -16,6 +16,7 @@ final class StreamSubscriber {
     private final Supplier<@Nullable RedisStreamContainer> guard;
     private final AtomicBoolean timedOut = new AtomicBoolean();
     private volatile @Nullable String failure;
+    private volatile boolean endedByTimeout;
 
     /** @param guard returns null unless the container runs and follows a lease */
     StreamSubscriber(Object listener, Supplier<@Nullable RedisStreamContainer> guard) {
@@ -36,13 +37,23 @@ final class StreamSubscriber {
         return failedReads;
     }
 
+    boolean wasEndedByTimeout() {
+        return endedByTimeout;
+    }
+
+    static boolean isTimeout(Throwable error) {
+        return Causes.rootType(error).contains("Timeout");
+    }
+
     void failed(Throwable cause) {
+        endedByTimeout = isTimeout(cause);
         // The exception's message may quote the entry.
         failure = "a subscription has ended with " + cause.getClass().getName();
     }
 
     void reset() {
         failure = null;
+        endedByTimeout = false;
         forgetErrors();
     }
 
@@ -55,7 +66,7 @@ final class StreamSubscriber {
     private void ignored(Throwable error) {
         failedReads.record(error);
         RedisStreamContainer current = guard.get();
-        if (current != null && Causes.rootType(error).contains("Timeout") && timedOut.getAndSet(true)) {
+        if (current != null && isTimeout(error) && timedOut.getAndSet(true)) {
             current.warnOfTimeouts();
             if (error instanceof QueryTimeoutException && current.serversAnswer()) {
                 failedReads.reset();

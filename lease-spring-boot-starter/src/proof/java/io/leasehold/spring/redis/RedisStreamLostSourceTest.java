@@ -60,6 +60,23 @@ class RedisStreamLostSourceTest extends LostSourceContract {
         theStandbyTakesOverIfTheSourceGoesSilent("cancel-on-error=true");
     }
 
+    /** Like the default timeout of a minute, this one outlasts a ttl of the test clock. */
+    @Test
+    void theStandbyTakesOverIfEachReadHangsForMoreThanATtl() {
+        theStandbyTakesOverIfTheSourceGoesSilent("cancel-on-error=true", "spring.data.redis.timeout=8s");
+    }
+
+    @Test
+    void anIdleStreamIsRestartedAfterEachTimeout() {
+        ListeningReplica leader =
+                start((lease, text) -> {}, "cancel-on-error=true", "default-poll=true", "lease.start-attempts=1000");
+
+        advanceUntil(() -> leader.listeners().startFailures() > 1
+                && !leader.listeners().running().isEmpty());
+
+        assertThat(leader.lease().requireEpoch()).isOne();
+    }
+
     @Test
     void aListenerThatCannotReachAnotherRedisIsLeftAlone() {
         ListeningReplica leader = start((lease, text) -> {

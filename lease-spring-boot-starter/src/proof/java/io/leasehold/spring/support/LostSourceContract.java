@@ -280,7 +280,7 @@ public abstract class LostSourceContract {
     }
 
     /** The clock waits for the leader's renewal, so that no term expires. */
-    private void advanceUntil(BooleanSupplier condition) {
+    protected final void advanceUntil(BooleanSupplier condition) {
         Duration step = TTL.dividedBy(12);
         await().pollInterval(Duration.ofMillis(200)).until(() -> {
             if (bystanders != null) {
