@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.jms.listener.MessageListenerContainer;
@@ -15,6 +16,8 @@ import org.springframework.jms.listener.SimpleMessageListenerContainer;
 /** A JMS container with the guard in front of its listener. */
 final class JmsContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(JmsContainer.class);
+    private static final String RECEIVE_TIMEOUT = "receiveTimeout";
+    private static final long LONGEST_RECEIVE_MS = 5_000;
 
     private final AbstractMessageListenerContainer container;
     private final AtomicBoolean received = new AtomicBoolean();
@@ -91,6 +94,22 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
                                 + " DefaultMessageListenerContainer",
                         name());
             }
+            warnOfReceiveTimeout();
+        }
+    }
+
+    /** A consumer notices a stop only between two receives. The timeout has no public getter. */
+    private void warnOfReceiveTimeout() {
+        if (container instanceof DefaultMessageListenerContainer
+                && new DirectFieldAccessor(container).isReadableProperty(RECEIVE_TIMEOUT)
+                && new DirectFieldAccessor(container).getPropertyValue(RECEIVE_TIMEOUT) instanceof Long timeoutMs
+                && (timeoutMs == 0 || timeoutMs > LONGEST_RECEIVE_MS)) {
+            LOG.warn(
+                    "Listener {} has a receive timeout of {}. A hand-over waits for that timeout, and all other work of"
+                            + " the lease pauses meanwhile. Set spring.jms.listener.receive-timeout, or the receiveTimeout of"
+                            + " your own factory or container, to about 1s",
+                    name(),
+                    timeoutMs == 0 ? "0, which means no limit" : timeoutMs + " ms");
         }
     }
 

@@ -12,6 +12,8 @@ import jakarta.jms.JMSException;
 import jakarta.jms.Message;
 import jakarta.jms.MessageListener;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -35,6 +37,17 @@ class JmsQueueTest extends ListenerContract {
                 output,
                 "spring.jms.listener.session.transacted=false",
                 "spring.jms.listener.session.acknowledge-mode=client");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "30s, true", "1s, false", "-1, false"})
+    void aLongReceiveTimeoutGetsAWarningAtStartup(String timeout, boolean warns, CapturedOutput output) {
+        holdElsewhere();
+
+        start(ListenerContract::finish, "spring.jms.listener.receive-timeout=" + timeout);
+
+        assertThat(output.getAll().lines().filter(line -> line.contains("Set spring.jms.listener.receive-timeout")))
+                .hasSize(warns ? 1 : 0);
     }
 
     /** Artemis drops a message after ten delivery attempts. */
