@@ -253,7 +253,7 @@ function jobs(lease) {
     return [
       name,
       scheduleCell(schedule),
-      cell(lastRun ? clock(lastRun) : leads ? 'None known' : 'Unknown'),
+      Object.assign(cell(lastRun ? clock(lastRun) : leads ? 'None known' : 'Unknown'), {title: lastRun ?? ''}),
       outcomeCell(job, paused),
       cell(nextRun && !paused ? clock(nextRun) : '–'),
       cell(runningSince ? `For ${time(lease.now - Date.parse(runningSince))}` : running ? 'Yes' : leads ? 'No' : 'Not here', stuck),
@@ -328,7 +328,8 @@ function article(kept) {
     ...streams(lease.streams.map(stream => ({...stream, paused: isPaused(lease, stream.name)}))),
     ...messages(lease),
     ...lease.terms.length ? [el('h3', '', 'The last terms'), terms(lease.terms, now)] : [],
-    el('p', 'place', `Kept in ${lease.location}`));
+    el('p', 'place', `Kept in ${lease.location}`),
+    el('p', 'place', `Times are in this browser's time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`));
 }
 
 const plural = (count, what) => `${count} ${what}${count === 1 ? '' : 's'}`;

@@ -195,6 +195,7 @@ class LeasePageTest {
                 browser.open("http://localhost:" + standby.port() + "/actuator/lease/ui");
                 await().untilAsserted(() -> assertThat(browser.text())
                         .contains("reports.send", "Only the leader knows the last run", "Not here")
+                        .containsPattern("Times are in this browser's time zone, [A-Z]")
                         .doesNotContain("Failed"));
                 pictureWithoutOverflow(browser, "work-standby");
             }
