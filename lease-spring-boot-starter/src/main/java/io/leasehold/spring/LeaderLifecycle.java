@@ -127,7 +127,9 @@ public final class LeaderLifecycle
 
     /**
      * Runs a job on its scheduler, even if it is paused, and doesn't wait for it. If its last scheduled time hasn't
-     * completed, the run is for that time, and completes it. Otherwise it is an extra run for the current time.
+     * completed, the run is for that time, and completes it. Earlier times can't be made up for afterwards. If its last
+     * run has failed but committed, as after a checked exception, that run is repeated. Otherwise it is an extra run for the
+     * current time.
      *
      * @param name see {@link JobStatus#name()}
      * @return whether a run follows, and for which time
@@ -135,7 +137,7 @@ public final class LeaderLifecycle
      * @throws java.util.NoSuchElementException if the name is unknown
      */
     public JobRun runJob(String name) {
-        return managed.operations().run(name, null);
+        return managed.operations().run(name, null).run();
     }
 
     /**
@@ -145,10 +147,11 @@ public final class LeaderLifecycle
      * @param name see {@link JobStatus#name()}
      * @param time the current time, or a past scheduled time
      * @return whether a run follows, and for which time
-     * @throws IllegalArgumentException if the time is more than a minute ahead, or before 1970
+     * @throws IllegalArgumentException if the time is more than a minute ahead or before 1970, or if an extra run would
+     *     precede a scheduled time that has failed or was missed
      */
     public JobRun runJob(String name, Instant time) {
-        return managed.operations().run(name, time);
+        return managed.operations().run(name, time).run();
     }
 
     /**

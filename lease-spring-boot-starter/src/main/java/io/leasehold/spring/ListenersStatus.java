@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param running the names of the running containers
  * @param stopped the names of the other containers, except those that the leader has paused
  * @param inFlight the number of running messages and {@link LeaderOnly} calls
- * @param startFailure why a container could not be started, or failed later; null once all run
+ * @param startFailure why a container could not be started, failed later, or hasn't started after a pause; null once all run
  * @param startFailures how often containers could not be started, or failed later, since the application started
  * @param refusedMessages how many messages were not handled because this process did not hold the lease
  * @param skippedCalls how many calls of {@link LeaderOnly} methods were skipped because this process did not lead

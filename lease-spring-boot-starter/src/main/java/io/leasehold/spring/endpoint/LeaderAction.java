@@ -3,7 +3,10 @@ package io.leasehold.spring.endpoint;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.JobRun;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.container.WorkOperations;
 import io.leasehold.spring.internal.runtime.Waits;
+import io.leasehold.spring.internal.work.LeaseJobs.Reply;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -43,15 +46,21 @@ record LeaderAction(LeaderLifecycle lifecycle, String target, Posted posted) {
     private WebEndpointResponse<Answer> run(String job) {
         posted.allowOnly("action", "name", "time");
         String time = posted.entries().get("time");
-        JobRun run = time == null ? lifecycle.runJob(job) : lifecycle.runJob(job, parse(time));
+        Reply reply = operations().run(job, time == null ? null : parse(time));
+        JobRun run = reply.run();
         return switch (run.outcome()) {
-            case STARTED -> Answer.accepted(job + " runs for " + run.time(), lifecycle.lease());
+            case STARTED -> Answer.accepted(job + " runs for " + run.time() + reply.remark(), lifecycle.lease());
             case ALREADY_RUNNING -> Answer.of(job + " is already running, so nothing was started", lifecycle.lease());
             case ALREADY_COMPLETED ->
                 Answer.of(
-                        job + " has already completed for " + run.time() + " or a later time, so nothing was started",
+                        job + " has already completed for " + run.time() + " or a later time, so nothing was started"
+                                + reply.remark(),
                         lifecycle.lease());
         };
+    }
+
+    private WorkOperations operations() {
+        return ManagedLease.ACCESSOR.get(lifecycle).operations();
     }
 
     private static Instant parse(String time) {
@@ -74,7 +83,11 @@ record LeaderAction(LeaderLifecycle lifecycle, String target, Posted posted) {
         posted.allowOnly("action", "name");
         String result = lifecycle.resume(work) ? " is resumed" : " stays paused until you resume *";
         Set<String> paused = new TreeSet<>(lifecycle.pauses().keySet());
-        return Answer.of(work + result + (paused.isEmpty() ? "" : ". Still paused: " + paused), lifecycle.lease());
+        String message = work + result + (paused.isEmpty() ? "" : ". Still paused: " + paused);
+        return operations()
+                .delayedResume(work)
+                .map(delay -> Answer.accepted(message + ". " + delay, lifecycle.lease()))
+                .orElseGet(() -> Answer.of(message, lifecycle.lease()));
     }
 
     private WebEndpointResponse<Answer> stepDown(LeaderLease lease) {

@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -81,7 +82,7 @@ public final class ContainerGroup implements MessageGate.Group {
                 progress.stage(),
                 progress.since(),
                 names(ManagedContainer::consumes),
-                names(container -> !container.consumes() && isExpected(container)),
+                names(container -> !container.consumes() && (isExpected(container) || awaitsMessage(container))),
                 admission.runningCalls()
                         + containers.values().stream()
                                 .mapToInt(ManagedContainer::inFlight)
@@ -92,6 +93,7 @@ public final class ContainerGroup implements MessageGate.Group {
                                 streams.stream().map(StreamStatus::failure))
                         .filter(Objects::nonNull)
                         .findFirst()
+                        .or(() -> delayedResume(container -> true))
                         .orElse(null),
                 startFailures.sum()
                         + streams.stream().mapToLong(StreamStatus::failures).sum(),
@@ -106,11 +108,12 @@ public final class ContainerGroup implements MessageGate.Group {
                 && expected().allMatch(container -> container.keepsFailing() || container.isHealthy());
     }
 
-    /** Whether work has failed, and each container that doesn't run will be started again. */
+    /** Whether work has failed or awaits a message, and each container that doesn't run will be started again. */
     public boolean isRetrying() {
         Predicate<ManagedContainer> retried = container ->
                 container.keepsFailing() || container.streaks().anyMatch(streak -> streak.failure() != null);
-        return expected().anyMatch(retried) && expected().allMatch(retried.or(ManagedContainer::isHealthy));
+        return (expected().anyMatch(retried) || containers.values().stream().anyMatch(this::awaitsMessage))
+                && expected().allMatch(retried.or(ManagedContainer::isHealthy));
     }
 
     Stream<FailureStreak> streaks() {
@@ -125,6 +128,23 @@ public final class ContainerGroup implements MessageGate.Group {
     private boolean isExpected(ManagedContainer container) {
         TermSupervisor current = supervisor;
         return current == null || current.matches(container, ContainerSupervisor::isExpected);
+    }
+
+    /** Whether the container was resumed, but can't start before a message from before its pause has finished. */
+    private boolean awaitsMessage(ManagedContainer container) {
+        TermSupervisor current = supervisor;
+        return current != null
+                && current.matches(container, ContainerSupervisor::isPaused)
+                && container.hasMessages()
+                && !admission.pauses().includes(container.name());
+    }
+
+    Optional<String> delayedResume(Predicate<ManagedContainer> among) {
+        return Optional.of(names(among.and(this::awaitsMessage)))
+                .filter(names -> !names.isEmpty())
+                .map(names ->
+                        "The resumed work " + names + " stays stopped until its messages from before the pause have"
+                                + " finished. If one hangs, replace the leader");
     }
 
     boolean hasStoppedForPause(ManagedContainer container) {

@@ -41,6 +41,9 @@ public final class ManagedLease {
     // Applications configure this logger by the name of the public type.
     private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.LeaderLifecycle");
 
+    /** The first term begins before Spring registers the jobs. */
+    private static final Duration JOBS_REGISTERED = Duration.ofSeconds(5);
+
     private enum State {
         /** The context hasn't started this object yet. */
         NEW,
@@ -74,7 +77,10 @@ public final class ManagedLease {
     private volatile boolean applicationStarted;
     private volatile boolean watches;
     private volatile @Nullable Lease surrendered;
-    private long acquiredNs;
+    private volatile long acquiredNs;
+
+    /** The term whose pauses haven't been compared with the work yet. */
+    private volatile @Nullable Lease unchecked;
 
     /** False if the latest term began to end during its preparation. */
     private boolean startsContainers;
@@ -233,6 +239,7 @@ public final class ManagedLease {
         Terms.of(term).watch(calls());
         acquiredNs = runtime.nowNs();
         surrendered = null;
+        unchecked = term;
         LeaseRuntime.runWith(context.getClassLoader(), () -> {
             preparation.run(term, () -> {
                 group.beginTerm(term);
@@ -342,6 +349,11 @@ public final class ManagedLease {
         // No event follows a restore from a process snapshot, or the end of an overdue stop.
         if (context instanceof Lifecycle lifecycle && lifecycle.isRunning()) {
             contend();
+        }
+        Lease term = unchecked;
+        if (term != null && group.admission().isOpen() && runtime.nowNs() - acquiredNs >= JOBS_REGISTERED.toNanos()) {
+            unchecked = null;
+            operations().warnOfUnknownPauses(term);
         }
         calls().warnOfHanging();
         group.offerIfDue();

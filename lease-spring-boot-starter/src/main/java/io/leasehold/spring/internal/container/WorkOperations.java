@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -42,16 +43,23 @@ public final class WorkOperations {
         return names;
     }
 
-    public JobRun run(String name, @Nullable Instant asOf) {
+    public LeaseJobs.Reply run(String name, @Nullable Instant asOf) {
         Lease term = activeTerm();
         Map<String, LeaseJobs.Control> known = jobs.controls();
         LeaseJobs.Control job = known.get(name);
         if (job == null) {
             throw unknown("job", name, known.keySet());
         }
-        JobRun run = job.request(term, asOf);
-        LOG.info("{}: an operator has requested a run of the job {} for {}: {}", term, name, run.time(), run.outcome());
-        return run;
+        LeaseJobs.Reply reply = job.request(term, asOf);
+        JobRun run = reply.run();
+        LOG.info(
+                "{}: an operator has requested a run of the job {} for {}: {}{}",
+                term,
+                name,
+                run.time(),
+                run.outcome(),
+                reply.remark());
+        return reply;
     }
 
     public boolean pause(String name, Duration timeout) {
@@ -62,6 +70,26 @@ public final class WorkOperations {
 
     public boolean resume(String name) {
         return set(name, false).stream().noneMatch(pauses::includes);
+    }
+
+    /** Says why resumed work hasn't started yet. */
+    public Optional<String> delayedResume(String name) {
+        return group.delayedResume(each -> name.equals(Pauses.ALL) || name.equals(each.name()) || each.dependsOn(name));
+    }
+
+    void warnOfUnknownPauses(Lease term) {
+        Set<String> unknown = new TreeSet<>(pauses.all().keySet());
+        unknown.remove(Pauses.ALL);
+        unknown.removeAll(names());
+        jobs.names().forEach(unknown::remove);
+        if (!unknown.isEmpty()) {
+            LOG.warn(
+                    "{}: the pauses {} match no job, stream or listener. If that work was renamed, it isn't paused any"
+                            + " more. Pause it under its new name, which is among {}, and resume the old name",
+                    term,
+                    unknown,
+                    names());
+        }
     }
 
     /** Returns the affected names. A job includes its further schedules, and a listener its retry topics. */

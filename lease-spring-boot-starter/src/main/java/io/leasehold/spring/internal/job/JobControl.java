@@ -115,13 +115,18 @@ final class JobControl implements LeaseJobs.Control {
     private boolean isDuplicate(ScheduledRun run) {
         ScheduledRun request = latestRequest;
         Instant time = run.time();
-        boolean obsolete = run.requested() == null
-                ? history.latest().wasMadeUpFor(time)
-                : !run.equals(request) || history.hasCompleted(time);
+        boolean obsolete =
+                run.requested() == null ? history.latest().wasMadeUpFor(time) : !run.equals(request) || isServed(run);
         return obsolete
                 || (request != null
                         && request.time().equals(time)
                         && attempts.stream().anyMatch(other -> other.run.time().equals(time)));
+    }
+
+    private boolean isServed(ScheduledRun request) {
+        JobRecord record = history.latest();
+        return record.hasCompleted(request.time())
+                && !(request.repeats() && request.time().equals(record.committedFailure()));
     }
 
     private boolean yieldsToPause(ScheduledRun run) {
@@ -133,7 +138,7 @@ final class JobControl implements LeaseJobs.Control {
     }
 
     @Override
-    public JobRun request(Lease term, @Nullable Instant asOf) {
+    public LeaseJobs.Reply request(Lease term, @Nullable Instant asOf) {
         Instant now = clock.instant();
         Instant requested = Objects.requireNonNullElse(asOf, now);
         if (requested.isAfter(now.plus(MAX_CLOCK_LEAD)) || requested.isBefore(Instant.EPOCH)) {
@@ -141,33 +146,29 @@ final class JobControl implements LeaseJobs.Control {
                     "The time " + requested + " is in the future or before 1970. The leader's clock shows " + now
                             + ". Give the current time or a past scheduled time");
         }
-        Instant until = requested.isAfter(now) ? now : requested;
         ScheduledRun run;
+        RunChoice choice;
         synchronized (this) {
             if (!attempts.isEmpty() || task.endOfRunningCall() != null) {
-                return new JobRun(Outcome.ALREADY_RUNNING, requested);
+                return new LeaseJobs.Reply(new JobRun(Outcome.ALREADY_RUNNING, requested), "");
             }
             JobRecord record = history.recordIn(term);
-            Instant open = record.openTime(schedule, until);
-            if (open == null && (record.hasCompleted(until) || (asOf != null && record.hasServed(asOf)))) {
-                return new JobRun(Outcome.ALREADY_COMPLETED, requested);
+            choice = RunChoice.of(record, schedule, asOf, now);
+            if (choice.request() == null) {
+                return new LeaseJobs.Reply(new JobRun(Outcome.ALREADY_COMPLETED, requested), choice.remark());
             }
-            if (open != null && !open.isBefore(schedule.after(record.next(), record.next()))) {
+            if (!choice.request().isExtra() && !choice.time().isBefore(schedule.after(record.next(), record.next()))) {
                 history.missed(term, record.next(), "A later scheduled run replaces it");
             }
-            run = new ScheduledRun(
-                    history,
-                    Objects.requireNonNullElse(open, until),
-                    (own, in) -> term.equals(in),
-                    future::isCancelled);
-            run.markRequested(new JobRecord.Request(requested, open == null));
+            run = new ScheduledRun(history, choice.time(), (own, in) -> term.equals(in), future::isCancelled);
+            run.markRequested(choice.request());
             latestRequest = run;
         }
         run.onOverlap(otherRun -> {
             CompletableFuture<Void> unused = otherRun.thenRun(() -> submit(run));
         });
         submit(run);
-        return new JobRun(Outcome.STARTED, run.time());
+        return new LeaseJobs.Reply(new JobRun(Outcome.STARTED, run.time()), choice.remark());
     }
 
     @Override
@@ -175,7 +176,7 @@ final class JobControl implements LeaseJobs.Control {
         ScheduledRun request = latestRequest;
         if (request != null
                 && !request.hasBegun()
-                && !history.hasCompleted(request.time())
+                && !isServed(request)
                 && attempts.stream().noneMatch(attempt -> attempt.run.equals(request))) {
             latestRequest = null;
             LOG.warn(

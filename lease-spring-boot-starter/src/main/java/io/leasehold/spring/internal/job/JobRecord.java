@@ -30,8 +30,11 @@ record JobRecord(
         @Nullable String cause,
         @Nullable Instant requested) {
 
-    /** @param isExtra whether the run is for no scheduled time */
-    record Request(Instant asOf, boolean isExtra) {}
+    /**
+     * @param isExtra whether the run leaves the schedule as it is
+     * @param repeats whether it repeats the {@link JobRecord#committedFailure()}
+     */
+    record Request(Instant asOf, boolean isExtra, boolean repeats) {}
 
     /** A run that has ended. */
     record Run(
@@ -108,6 +111,12 @@ record JobRecord(
     @Nullable
     Instant failedTime() {
         return last == null || hasCompleted(last) || (wasLastRequested() && last.isBefore(next)) ? null : last;
+    }
+
+    /** The time of the last run, if that has failed although its transaction has committed. */
+    @Nullable
+    Instant committedFailure() {
+        return failed && last != null && last.equals(completed) ? last : null;
     }
 
     /** The last scheduled time up to the given one; null if it has completed. */

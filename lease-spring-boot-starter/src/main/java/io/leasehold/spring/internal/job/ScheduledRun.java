@@ -103,6 +103,12 @@ public final class ScheduledRun {
         return requested;
     }
 
+    /** Whether an operator has asked to repeat a failed run that had committed. */
+    boolean repeats() {
+        JobRecord.Request request = requested;
+        return request != null && request.repeats();
+    }
+
     boolean hasBegun() {
         return begunIn != null;
     }
@@ -146,7 +152,7 @@ public final class ScheduledRun {
     public boolean isObsolete(Lease term) {
         return !mayRunIn.test(this, term)
                 || hasSucceeded(term)
-                || (!term.equals(begunIn) && history.isDone(term, time));
+                || (!term.equals(begunIn) && !repeats() && history.isDone(term, time));
     }
 
     /** Whether an earlier attempt has succeeded. It may still have thrown an exception during or after its commit. */

@@ -39,7 +39,7 @@ public final class LeaseJobs {
     public interface Control {
 
         /** See {@code LeaderLifecycle.runJob}. */
-        JobRun request(Lease term, @Nullable Instant asOf);
+        Reply request(Lease term, @Nullable Instant asOf);
 
         /** To be called at the end of a term, which drops a requested run that is still queued. */
         void warnOfDroppedRequest();
@@ -49,6 +49,13 @@ public final class LeaseJobs {
 
         Details details();
     }
+
+    /**
+     * The answer to a request.
+     *
+     * @param remark further sentences for the operator, each after a period; may be empty
+     */
+    public record Reply(JobRun run, String remark) {}
 
     /**
      * What a {@link JobStatus} lacks.

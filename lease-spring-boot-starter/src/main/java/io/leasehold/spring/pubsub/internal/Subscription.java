@@ -119,7 +119,7 @@ public final class Subscription {
             String limit = prefetch() == Long.MAX_VALUE ? "unlimited" : Long.toString(prefetch());
             LOG.warn(
                     "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
-                            + " hand-over can't finish within {} s lose a delivery attempt, and can be dead-lettered"
+                            + " hand-over or a pause can't finish within {} s lose a delivery attempt, and can be dead-lettered"
                             + " unhandled. Lower that property to what the listener handles in a few seconds",
                     listener,
                     PREFETCH,

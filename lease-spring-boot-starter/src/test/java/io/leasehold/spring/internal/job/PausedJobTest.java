@@ -4,6 +4,7 @@ import static io.leasehold.spring.internal.job.JobCluster.at;
 import static io.leasehold.spring.internal.job.NightlyJobs.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
@@ -21,8 +22,11 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @NullMarked
 @Tag("slow")
@@ -124,5 +128,23 @@ class PausedJobTest {
                 .runUntil("01 05:00");
 
         assertThat(cluster.attempts()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    @ExtendWith(OutputCaptureExtension.class)
+    void onlyAPauseThatMatchesNoWorkGetsAWarning(CapturedOutput log) {
+        Instance old = cluster.lead("01 00:00", NightlyJobs.Twice.class);
+        old.lifecycle().pause(NAME);
+        old.lifecycle().pause(LeaderLifecycle.ALL_WORK);
+        old.stop();
+
+        // The second schedule is gone, as a renamed job would be.
+        Instance leader = cluster.lead("01 00:00", NightlyJobs.Cron.class);
+        leader.context()
+                .getBean(TestClock.class)
+                .advanceUntil(Duration.ofSeconds(1), () -> log.getAll().contains("match no job"));
+
+        assertThat(log).containsOnlyOnce("the pauses [job.run#2] match no job, stream or listener");
     }
 }

@@ -9,6 +9,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.JobRun;
 import io.leasehold.spring.JobRun.Outcome;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.NightlyJobs.BusyExecutor;
 import io.leasehold.spring.internal.job.NightlyJobs.CaughtUpCron;
@@ -16,6 +17,8 @@ import io.leasehold.spring.internal.job.NightlyJobs.CaughtUpRate;
 import io.leasehold.spring.internal.job.NightlyJobs.Cron;
 import io.leasehold.spring.internal.job.NightlyJobs.Overlapping;
 import io.leasehold.spring.internal.job.NightlyJobs.Queued;
+import io.leasehold.spring.internal.work.LeaseJobs.Reply;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -26,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -184,6 +188,101 @@ class RequestedRunTest {
         }
         leader.rest();
         assertThatThrownBy(() -> leader.lifecycle().runJob(NAME)).isInstanceOf(NotHolderException.class);
+    }
+
+    @ParameterizedTest
+    @MethodSource(NightlyJobs.ALL)
+    @Tag("slow")
+    void severalNightsAreMadeUpOldestFirstAfterAPauseAndADeployment(Class<?> job) {
+        Instance old = failUntil(cluster.lead("01 00:00", job), "02 05:00");
+        old.lifecycle().pause(NAME);
+        old.stop();
+        Instance leader = cluster.lead("02 06:00", job).runUntil("02 06:00");
+
+        for (String night : List.of("01 02:00", "02 02:00")) {
+            assertThat(request(leader, night)).isEqualTo(new Reply(new JobRun(Outcome.STARTED, at(night)), ""));
+            leader.runUntil("02 06:00");
+            assertThat(request(leader, night).run().outcome()).isEqualTo(Outcome.ALREADY_COMPLETED);
+        }
+        leader.lifecycle().resume(NAME);
+        leader.runUntil("02 07:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "02 05:00, 'times [2030-06-01T02:00:00Z], which'",
+        "03 05:00, 'times [2030-06-01T02:00:00Z, 2030-06-02T02:00:00Z], which'",
+        "12 05:00, '2030-06-10T02:00:00Z] and later ones'"
+    })
+    @Tag("slow")
+    void theReplyNamesTheTimesThatItPassesOver(String now, String remark) {
+        Instance leader = failUntil(cluster.lead("01 00:00", Cron.class), now);
+
+        assertThat(request(leader, now).remark()).contains(remark);
+    }
+
+    @ParameterizedTest
+    @MethodSource(NightlyJobs.ALL)
+    @Tag("slow")
+    void aFailedRunThatHasCommittedIsRepeatedOnlyOnRequest(Class<?> job) {
+        cluster.inEachRun(() -> {
+            throw new IOException("The mail server is down");
+        });
+        cluster.lead("01 00:00", job)
+                .runUntil("01 03:00")
+                .rest()
+                .resume()
+                .runUntil("01 04:00")
+                .stop();
+        Instance leader = cluster.lead("01 05:00", job).runUntil("01 05:00");
+        assertThat(cluster.attempts()).hasSize(1);
+
+        Reply reply = request(leader, "01 05:00");
+        assertThat(reply.run()).isEqualTo(new JobRun(Outcome.STARTED, at("01 02:00")));
+        assertThat(reply.remark()).contains("failed run for 2030-06-01T02:00:00Z had committed");
+        leader.runUntil("01 05:10");
+        for (String time : List.of("01 05:00", "01 01:00")) {
+            assertThat(request(leader, time).run().outcome()).isEqualTo(Outcome.ALREADY_COMPLETED);
+            assertThat(request(leader, time).remark()).contains("post the current time");
+        }
+
+        cluster.inEachRun(() -> {});
+        request(leader, "01 05:10");
+        leader.runUntil("01 05:20");
+        assertThat(leader.job().lastRunFailed()).isFalse();
+        assertThat(request(leader, "01 05:10").run().outcome()).isEqualTo(Outcome.ALREADY_COMPLETED);
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("01 02:00"), at("01 02:00"));
+        leader.runUntil("02 08:00");
+        assertThat(cluster.runs()).filteredOn(at("02 00:00")::isBefore).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @MethodSource(NightlyJobs.ALL)
+    @Tag("slow")
+    void aTimeBeforeTheFailedOneIsRefused(Class<?> job) {
+        Instance leader = failUntil(cluster.lead("01 00:00", job), "01 05:00");
+
+        assertThatThrownBy(() -> request(leader, "01 01:00"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("no completed run for 2030-06-01T02:00:00Z");
+
+        leader.runUntil("01 05:01");
+        assertThat(cluster.runs()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void aTimeThatBecomesDueDuringARequestIsNoMistake() {
+        Instance leader = cluster.lead("01 00:00", Cron.class);
+        leader.scheduler().clock().skipTo(at("01 02:00:10"));
+
+        assertThat(request(leader, "01 01:59:55").run().outcome()).isEqualTo(Outcome.STARTED);
+    }
+
+    private static Reply request(Instance leader, String time) {
+        return ManagedLease.ACCESSOR.get(leader.lifecycle()).operations().run(NAME, at(time));
     }
 
     private Instance failUntil(Instance leader, String time) {
