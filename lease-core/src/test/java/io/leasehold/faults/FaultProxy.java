@@ -31,6 +31,7 @@ public final class FaultProxy implements AutoCloseable {
     private final AtomicInteger refused = new AtomicInteger();
     private volatile boolean dripped;
     private volatile boolean swallowing;
+    private volatile List<FaultLink> forgotten = List.of();
     private final AtomicBoolean cutting = new AtomicBoolean();
     private volatile boolean swallowingNotices;
     private volatile Duration dripPause = Duration.ZERO;
@@ -74,6 +75,11 @@ public final class FaultProxy implements AutoCloseable {
     /** From now on requests reach the server and replies are lost, on every connection; none is closed. */
     public void swallowReplies() {
         swallowing = true;
+    }
+
+    /** The open connections lose their replies, and new ones work, as behind a firewall that has lost its state. */
+    public void swallowRepliesOfOpenConnections() {
+        forgotten = List.copyOf(links);
     }
 
     /** The next reply is lost, and its connection is cut. */
@@ -167,7 +173,7 @@ public final class FaultProxy implements AutoCloseable {
             link.cut();
             return false;
         }
-        if (swallowing || (swallowingNotices && link.carriesNotices())) {
+        if (swallowing || forgotten.contains(link) || (swallowingNotices && link.carriesNotices())) {
             countLost();
             return false;
         }

@@ -6,10 +6,12 @@ import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
@@ -78,13 +80,20 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
 
     /** Pings through the factory beans, because the container doesn't expose its own. Blocks up to their timeouts. */
     boolean serversAnswer() {
-        return !factories.isEmpty() && pingFailure() == null;
+        return !factories.isEmpty() && failureOf(RedisConnection::ping) == null;
     }
 
-    private @Nullable RuntimeException pingFailure() {
+    /** Like a blocking read, a pipeline doesn't use Lettuce's shared connection, which may be the only dead one. */
+    private static void pingInPipeline(RedisConnection connection) {
+        connection.openPipeline();
+        connection.ping();
+        connection.closePipeline();
+    }
+
+    private @Nullable RuntimeException failureOf(Consumer<RedisConnection> ping) {
         for (RedisConnectionFactory factory : factories) {
             try (RedisConnection connection = factory.getConnection()) {
-                connection.ping();
+                ping.accept(connection);
             } catch (RuntimeException e) {
                 return e;
             }
@@ -98,9 +107,11 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
      */
     @Override
     protected void start() {
-        RuntimeException failure = container.hasTimedOut() ? pingFailure() : null;
+        // Of several factories, the stream's own one isn't known.
+        boolean pings = container.hasTimedOut() && factories.size() == 1;
+        RuntimeException failure = pings ? failureOf(RedisStreamContainer::pingInPipeline) : null;
         if (failure != null && StreamSubscriber.isTimeout(failure)) {
-            throw failure;
+            throw new QueryTimeoutException("Redis doesn't answer a ping", failure);
         }
         super.start();
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.spring.support.ListeningReplica;
 import io.leasehold.spring.support.LostSourceContract;
+import io.leasehold.spring.support.Replica;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -63,7 +64,41 @@ class RedisStreamLostSourceTest extends LostSourceContract {
     /** Like the default timeout of a minute, this one outlasts a ttl of the test clock. */
     @Test
     void theStandbyTakesOverIfEachReadHangsForMoreThanATtl() {
-        theStandbyTakesOverIfTheSourceGoesSilent("cancel-on-error=true", "spring.data.redis.timeout=8s");
+        ListeningReplica leader =
+                startLeader((lease, text) -> {}, "cancel-on-error=true", "spring.data.redis.timeout=8s");
+        Replica.restingAfterAnOffer(leader.context());
+        ListeningReplica standby = start((lease, text) -> {});
+
+        routeOfFirstInstance().swallowReplies();
+        advanceUntil(standby.lease()::isHeld);
+
+        publishUntil(() -> !standby.received().done().isEmpty());
+        assertThat(leader.listeners().startFailures()).isPositive();
+    }
+
+    @Test
+    void theFirstRestartSucceedsIfOnlyTheOpenConnectionsAreDead() {
+        ListeningReplica leader = startLeader(
+                (lease, text) -> {},
+                "cancel-on-error=true",
+                "default-poll=true",
+                "spring.data.redis.timeout=5s",
+                "spring.data.redis.lettuce.pool.enabled=false");
+        long failures = leader.listeners().startFailures();
+        FaultProxy route = routeOfFirstInstance();
+        int lost = route.repliesLost();
+
+        // Each read has a new connection, so the fault can fall between two.
+        await().until(() -> {
+            route.swallowRepliesOfOpenConnections();
+            return route.repliesLost() > lost;
+        });
+        advanceUntil(() -> leader.listeners().startFailures() > failures);
+        advanceUntil(() -> !leader.listeners().running().isEmpty());
+
+        int before = leader.received().done().size();
+        publishUntil(() -> leader.received().done().size() > before);
+        assertThat(leader.listeners().startFailures()).isEqualTo(failures + 1);
     }
 
     @Test

@@ -259,6 +259,10 @@ public abstract class LostSourceContract {
         return replica;
     }
 
+    protected final FaultProxy routeOfFirstInstance() {
+        return routes.get(0);
+    }
+
     protected String destination() {
         return getClass().getSimpleName() + "-" + destinations;
     }
