@@ -27,9 +27,7 @@ import io.leasehold.internal.value.JsonMismatch.Kind;
 import io.leasehold.internal.value.JsonMismatch.Step;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -48,44 +46,73 @@ final class Jackson2 {
         return "JSON".equals(((ObjectMapper) mapper).getFactory().getFormatName());
     }
 
+    static boolean hasNamingStrategy(Object mapper) {
+        return ((ObjectMapper) mapper).getPropertyNamingStrategy() != null;
+    }
+
     /**
      * Doesn't change the mapper. The application may have declared it for another purpose, with Jackson's defaults.
-     * These reject unknown fields and {@code java.time}, unlike those of Spring Boot and Jackson 3.
+     * These reject unknown fields and several types of the JDK, unlike those of Spring Boot and Jackson 3.
      *
      * @param strict whether the application has asked to reject unknown fields
+     * @param annotated whether the type has annotations for reading that only this version knows
      */
-    static <T> ThrowingFunction<byte[], T> reader(Object bean, Class<T> type, boolean strict) {
+    static <T> ThrowingFunction<byte[], T> reader(Object bean, Class<T> type, boolean strict, boolean annotated) {
         ObjectMapper own = (ObjectMapper) bean;
         // Spring's builder turns this feature and the strictness off, so its mappers are strict only on request.
         boolean lenient = !strict && own.isEnabled(MapperFeature.DEFAULT_VIEW_INCLUSION);
-        ObjectReader asItIs = readerOf(own, type, lenient);
-        Supplier<ObjectReader> completed = SingletonSupplier.of(() -> readerOf(withModules(own), type, lenient));
+        boolean plain = !annotated
+                && !hasNamingStrategy(own)
+                && own.getRegisteredModuleIds().isEmpty()
+                && own.mixInCount() == 0;
+        ThrowingFunction<byte[], T> reader =
+                orIfUnsupported(readerOf(own, type, lenient), () -> readerOf(withModules(own, plain), type, lenient));
+        // Jackson 3 needs no modules, but it would ignore the settings of any other bean.
+        return plain
+                ? orIfUnsupported(
+                        reader,
+                        () -> OtherNaming.refusedBy(JsonMapper.builder()
+                                .configure(
+                                        tools.jackson.databind.DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
+                                        strict)
+                                .build()
+                                .readerFor(type)))
+                : reader;
+    }
+
+    private static <T> ThrowingFunction<byte[], T> orIfUnsupported(
+            ThrowingFunction<byte[], T> first, Supplier<ThrowingFunction<byte[], T>> second) {
+        Supplier<ThrowingFunction<byte[], T>> once = SingletonSupplier.of(second);
         return json -> {
             try {
-                return asItIs.readValue(json);
-            } catch (InvalidDefinitionException unsupportedType) {
-                return completed.get().readValue(json);
+                return first.applyWithException(json);
+            } catch (InvalidDefinitionException unsupported) {
+                try {
+                    return once.get().applyWithException(json);
+                } catch (LinkageError withoutJackson3) {
+                    throw unsupported;
+                }
             }
         };
     }
 
     /** By default, this version would read the first of two objects, and drop the second. */
-    private static ObjectReader readerOf(ObjectMapper mapper, Class<?> type, boolean lenient) {
+    private static <T> ThrowingFunction<byte[], T> readerOf(ObjectMapper mapper, Class<T> type, boolean lenient) {
         ObjectReader reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         return lenient && mapper.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                ? reader.withHandler(new ExtraFields())
-                : reader;
+                ? json -> reader.withHandler(new ExtraFields(json)).readValue(json)
+                : reader::readValue;
     }
 
     /** A later module takes precedence, so the application's deserializers are added again. */
     @SuppressWarnings("serial")
-    private static ObjectMapper withModules(ObjectMapper own) {
+    private static ObjectMapper withModules(ObjectMapper own, boolean plain) {
         List<Deserializers> custom = new ArrayList<>();
         if (own.getDeserializationContext().getFactory() instanceof BasicDeserializerFactory factory) {
             factory.getFactoryConfig().deserializers().forEach(each -> custom.add(0, each));
         }
         // The method copy() refuses most subclasses.
-        return new ObjectMapper(own) {}.registerModule(adding(List.of(new Times())))
+        return new ObjectMapper(own) {}.registerModule(adding(plain ? List.of() : List.of(new Times())))
                 .registerModules(ObjectMapper.findModules(ObjectMapper.class.getClassLoader()))
                 .registerModule(adding(custom));
     }
@@ -100,22 +127,19 @@ final class Jackson2 {
         };
     }
 
-    /** Skips an unknown field, unless it is a known one in another naming strategy. That field would silently be null. */
     private static final class ExtraFields extends DeserializationProblemHandler {
+        private final byte[] json;
+
+        ExtraFields(byte[] json) {
+            this.json = json;
+        }
+
         @Override
         public boolean handleUnknownProperty(
                 DeserializationContext context, JsonParser parser, JsonDeserializer<?> reader, Object bean, String name)
                 throws IOException {
-            Collection<Object> known = Objects.requireNonNullElse(reader.getKnownPropertyNames(), List.of());
-            if (known.stream().anyMatch(field -> letters(field).equalsIgnoreCase(letters(name)))) {
-                return false;
-            }
             parser.skipChildren();
-            return true;
-        }
-
-        private static String letters(Object name) {
-            return name.toString().replace("_", "").replace("-", "").replace(".", "");
+            return !OtherNaming.explains(name, reader.getKnownPropertyNames(), json);
         }
     }
 

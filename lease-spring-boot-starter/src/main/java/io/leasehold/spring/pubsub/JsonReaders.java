@@ -3,7 +3,6 @@ package io.leasehold.spring.pubsub;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.value.JsonMismatch;
 import io.leasehold.store.LeaseConfigurationException;
-import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
@@ -28,6 +27,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.ThrowingFunction;
 import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Finds the application's mapper, which can be of Jackson 2 or 3. */
@@ -36,6 +37,7 @@ final class JsonReaders {
     private static final boolean JACKSON_2 =
             ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", JsonReaders.class.getClassLoader());
 
+    private static final String ANNOTATIONS_2 = "com.fasterxml.jackson.databind.annotation";
     private static final Set<String> FOR_WRITING = Set.of("JsonSerialize", "JsonAppend");
 
     private JsonReaders() {}
@@ -45,20 +47,35 @@ final class JsonReaders {
      * version ignores the other's annotations, such as {@code @JsonNaming}, so those decide if they affect reading.
      */
     static <T> ThrowingFunction<byte[], T> of(Class<T> type, ListableBeanFactory beans) {
-        Set<String> annotations = new HashSet<>();
-        collectAnnotationPackages(ResolvableType.forClass(type), new HashSet<>(), annotations);
-        boolean for3 = annotations.contains("tools.jackson.databind.annotation");
-        boolean for2 = annotations.contains("com.fasterxml.jackson.databind.annotation");
+        Set<Class<?>> annotations = new HashSet<>();
+        collectAnnotations(ResolvableType.forClass(type), new HashSet<>(), annotations);
+        boolean for3 = affectReading(annotations, "tools.jackson.databind.annotation");
+        boolean for2 = affectReading(annotations, ANNOTATIONS_2);
 
-        List<?> mappers = ofJackson3(beans);
-        if (JACKSON_2 && (for2 == for3 ? mappers.isEmpty() : for2)) {
-            List<?> older = candidates(beans, Jackson2.MAPPER, Jackson2::readsJson);
-            mappers = older.isEmpty() ? mappers : older;
+        List<ObjectMapper> mappers = ofJackson3(beans);
+        List<?> older = JACKSON_2
+                        && (mappers.isEmpty()
+                                || annotations.stream()
+                                        .anyMatch(each -> each.getPackageName().equals(ANNOTATIONS_2)))
+                ? candidates(beans, Jackson2.MAPPER, Jackson2::readsJson)
+                : List.of();
+        boolean usesOlder = !older.isEmpty() && (for2 == for3 ? mappers.isEmpty() : for2);
+        List<?> chosen = usesOlder ? older : mappers;
+        if (chosen.size() == 1) {
+            LOG.info(
+                    "The bean '{}' of Jackson {} reads Pub/Sub messages as {}",
+                    nameOf(chosen.get(0), beans),
+                    usesOlder ? 2 : 3,
+                    type.getName());
+            if (usesOlder) {
+                return Jackson2.reader(older.get(0), type, isStrict(beans), for2);
+            }
+            ObjectReader reader = mappers.get(0).readerFor(type);
+            return !for3 && older.size() == 1 && Jackson2.hasNamingStrategy(older.get(0))
+                    ? inEitherNaming(reader, Jackson2.reader(older.get(0), type, isStrict(beans), false))
+                    : reader::readValue;
         }
-        if (mappers.size() == 1) {
-            return ofBean(mappers.get(0), type, beans);
-        }
-        if (!mappers.isEmpty()) {
+        if (!chosen.isEmpty()) {
             LOG.warn(
                     "A default mapper reads Pub/Sub messages as {}, because there are several mapper beans. Mark one as @Primary",
                     type.getName());
@@ -74,21 +91,37 @@ final class JsonReaders {
         return ofDefaultMapper(type);
     }
 
-    private static <T> ThrowingFunction<byte[], T> ofBean(Object mapper, Class<T> type, ListableBeanFactory beans) {
-        String name = Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, mapper.getClass()))
+    private static boolean affectReading(Set<Class<?>> annotations, String inPackage) {
+        return annotations.stream()
+                .anyMatch(
+                        each -> each.getPackageName().equals(inPackage) && !FOR_WRITING.contains(each.getSimpleName()));
+    }
+
+    /** A type that is written with Jackson 2 may arrive in the naming strategy of that version's bean. */
+    private static <T> ThrowingFunction<byte[], T> inEitherNaming(
+            ObjectReader reader, ThrowingFunction<byte[], T> older) {
+        ThrowingFunction<byte[], T> first = OtherNaming.refusedBy(reader);
+        return json -> {
+            try {
+                return first.apply(json);
+            } catch (UnrecognizedPropertyException otherNaming) {
+                return older.apply(json);
+            }
+        };
+    }
+
+    private static String nameOf(Object mapper, ListableBeanFactory beans) {
+        return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, mapper.getClass()))
                 .filter(each -> mapper.equals(beans.getBean(each)))
                 .findFirst()
                 .orElse(mapper.getClass().getName());
-        boolean isJackson3 = mapper instanceof ObjectMapper;
-        LOG.info("The bean '{}' of Jackson {} reads Pub/Sub messages as {}", name, isJackson3 ? 3 : 2, type.getName());
-        if (isJackson3) {
-            return ((ObjectMapper) mapper).readerFor(type)::readValue;
-        }
-        boolean strict = Stream.of("spring.jackson", "spring.jackson2")
+    }
+
+    private static boolean isStrict(BeanFactory beans) {
+        return Stream.of("spring.jackson", "spring.jackson2")
                 .map(prefix -> prefix + ".deserialization.fail-on-unknown-properties")
                 .anyMatch(
                         key -> property(beans, key, Bindable.of(Boolean.class)).orElse(false));
-        return Jackson2.reader(mapper, type, strict);
     }
 
     /** Also finds the failure of a converter that uses Jackson. */
@@ -137,7 +170,7 @@ final class JsonReaders {
         return (environment == null ? new Binder() : Binder.get(environment)).bind(name, type);
     }
 
-    private static void collectAnnotationPackages(ResolvableType type, Set<Type> seen, Set<String> packages) {
+    private static void collectAnnotations(ResolvableType type, Set<Type> seen, Set<Class<?>> found) {
         if (!seen.add(type.getType())) {
             return;
         }
@@ -149,15 +182,13 @@ final class JsonReaders {
             Stream.<AnnotatedElement[]>of(new Class<?>[] {raw}, raw.getDeclaredFields(), raw.getDeclaredMethods())
                     .flatMap(Stream::of)
                     .flatMap(member -> Stream.of(member.getAnnotations()))
-                    .map(Annotation::annotationType)
-                    .filter(annotation -> !FOR_WRITING.contains(annotation.getSimpleName()))
-                    .forEach(annotation -> packages.add(annotation.getPackageName()));
+                    .forEach(annotation -> found.add(annotation.annotationType()));
             parts.add(type.getSuperType());
             Stream.of(raw.getDeclaredFields())
                     .filter(field ->
                             !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()))
                     .forEach(field -> parts.add(ResolvableType.forField(field)));
         }
-        parts.forEach(part -> collectAnnotationPackages(part, seen, packages));
+        parts.forEach(part -> collectAnnotations(part, seen, found));
     }
 }

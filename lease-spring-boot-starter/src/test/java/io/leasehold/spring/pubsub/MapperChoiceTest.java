@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.mockito.Mockito.mock;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
@@ -25,7 +26,9 @@ import java.time.LocalDate;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +36,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -57,6 +59,9 @@ class MapperChoiceTest {
     record Order(String customerName, Instant placedAt) {}
 
     record Dated(Instant placedAt, LocalDate due) {}
+
+    record Rich(
+            @JsonFormat(pattern = "dd.MM.yyyy") LocalDate due, Map<LocalDate, Integer> sums, Optional<String> note) {}
 
     record Written(
             @JsonSerialize(using = ToStringSerializer.class) String customerName, Instant placedAt) {}
@@ -93,6 +98,7 @@ class MapperChoiceTest {
                 JsonMapper.builder()
                         .propertyNamingStrategy(new SnakeCaseStrategy())
                         .build());
+        List<Object> olderIsSnake = List.of(snake.get(0), new JsonMapper());
         Order order = new Order("A", TIME);
         return List.of(
                 new Row("a plain bean and an Instant", plain, CAMEL, order),
@@ -102,6 +108,13 @@ class MapperChoiceTest {
                         "{'customerName':'A','placedAt':1906509600.123456789}",
                         order),
                 new Row("a plain bean and an extra field", plain, EXTRA, new Simple("A")),
+                new Row("both spellings", plain, "{'customer_name':'B','customerName':'A'}", new Simple("A")),
+                new Row("the naming of the older bean", olderIsSnake, SNAKE, new Written("A", TIME)),
+                new Row(
+                        "the naming of the newer bean",
+                        olderIsSnake,
+                        CAMEL.replace("{", "{'new':1,"),
+                        new Written("A", TIME)),
                 new Row("a subclass", List.of(new Subclass()), CAMEL, order),
                 new Row("a plain bean and another naming", plain, Order.class, SNAKE, null),
                 new Row("a plain bean and an invalid time", plain, Order.class, "{'placedAt':'soon'}", null),
@@ -149,13 +162,32 @@ class MapperChoiceTest {
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> plain.readValue("{\"new\":1}", Simple.class));
     }
 
+    static List<Row> commonTypesNeedNoModuleOnTheClassPath() {
+        LocalDate day = LocalDate.of(2030, 6, 2);
+        return List.of(
+                new Row("an Instant", List.of(), CAMEL.replace("{", "{'new':1,"), new Order("A", TIME)),
+                new Row("another naming", List.of(), Order.class, CAMEL.replace("customerName", "customer_name"), null),
+                new Row("a naming strategy", List.of(), SNAKE, new Named("A", TIME)),
+                new Row(
+                        "the same and seconds",
+                        List.of(),
+                        "{'customer_name':'A','placed_at':1906509600.123456789}",
+                        new Named("A", TIME)),
+                new Row(
+                        "a format, a key and an Optional",
+                        List.of(),
+                        "{'due':'02.06.2030','sums':{'2030-06-02':1},'note':'A'}",
+                        new Rich(day, Map.of(day, 1), Optional.of("A"))));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"\"2030-06-01T02:00:00.123456789Z\"", "1906509600.123456789"})
-    void timesNeedNoModuleOnTheClassPath(String time) throws ReflectiveOperationException {
+    @MethodSource
+    void commonTypesNeedNoModuleOnTheClassPath(Row row) throws ReflectiveOperationException {
         ClassLoader without = new OverridingClassLoader(getClass().getClassLoader()) {
             @Override
             protected boolean isEligibleForOverriding(String name) {
                 return name.startsWith(Jackson2.class.getName())
+                        || name.startsWith(OtherNaming.class.getName())
                         || name.startsWith(ObjectMapper.class.getPackageName());
             }
 
@@ -166,12 +198,24 @@ class MapperChoiceTest {
         };
         Object mapper =
                 without.loadClass(ObjectMapper.class.getName()).getConstructor().newInstance();
-        Function<byte[], Order> reader = Objects.requireNonNull(ReflectionTestUtils.invokeMethod(
-                without.loadClass(Jackson2.class.getName()), "reader", mapper, Order.class, false));
+        if (row.type == Named.class) {
+            // This loader's mapper doesn't know the annotation's class.
+            Object strategy = without.loadClass(PropertyNamingStrategies.class.getName())
+                    .getField("SNAKE_CASE")
+                    .get(null);
+            ReflectionTestUtils.invokeMethod(mapper, "setPropertyNamingStrategy", strategy);
+        }
+        Function<byte[], ?> reader = Objects.requireNonNull(ReflectionTestUtils.invokeMethod(
+                without.loadClass(Jackson2.class.getName()), "reader", mapper, row.type, false, false));
+        byte[] json = row.json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
 
-        assertThat(reader.apply(
-                        ("{\"customerName\":\"A\",\"placedAt\":" + time + "}").getBytes(StandardCharsets.UTF_8)))
-                .isEqualTo(new Order("A", TIME));
+        if (row.expected == null) {
+            assertThatExceptionOfType(RuntimeException.class)
+                    .isThrownBy(() -> reader.apply(json))
+                    .withMessageContaining("customer_name");
+        } else {
+            assertThat(reader.apply(json)).isEqualTo(row.expected);
+        }
     }
 
     private static Object read(List<Object> all, Class<?> type, String json) {
