@@ -165,8 +165,12 @@ final class HandlerBackOff {
         if (attemptOf(leastTried) == 0 || !expectsOffer()) {
             nackAll();
         } else if (attemptOf(leastTried) < OWN_ATTEMPTS || isFull()) {
-            held.remove(leastTried);
-            Future<Void> unused = leastTried.nack();
+            // Once only last attempts are left, one message gives up all of its own, and frees its place for good.
+            BasicAcknowledgeablePubsubMessage next = attemptOf(leastTried) > OWN_ATTEMPTS
+                    ? Collections.max(held, Comparator.comparingInt(HandlerBackOff::attemptOf))
+                    : leastTried;
+            held.remove(next);
+            Future<Void> unused = next.nack();
         }
         if (!held.isEmpty()) {
             retryAfter(pauseNs);

@@ -148,6 +148,19 @@ class FailingHandlerTest {
         assertThat(sent).allSatisfy(message -> assertThat(message.attempts).isLessThan(5));
     }
 
+    @Test
+    @Tag("slow")
+    void aFullPrefetchCostsOnlyOneMessageItsLastAttempt() {
+        deadLetterPolicy = true;
+        pubSub.setPrefetch(5);
+        start();
+        sendBad(5);
+
+        leader.context().getBean(Job.class).run(() -> runFor(150));
+
+        assertThat(sent).filteredOn(message -> message.attempts > 4).hasSize(1);
+    }
+
     private int deliveries() {
         return sent.stream().mapToInt(message -> message.attempts).sum();
     }
