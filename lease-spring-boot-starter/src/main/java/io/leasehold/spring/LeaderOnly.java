@@ -73,8 +73,8 @@ public @interface LeaderOnly {
      * Whether runs of a {@code @Scheduled} method may overlap on the leader. By default, it runs once at a time: a
      * scheduled call that finds it running is skipped, or follows it with {@link #catchUp()}. Any other call waits, and
      * throws {@link io.leasehold.NotHolderException} if the term ends first. A caller that may hold a database connection
-     * waits for only a second, and is then skipped. If it is part of other work of the leader, it waits for up to a minute, and
-     * then throws {@link IllegalStateException}. Only three callers wait that long at a time. Methods without
+     * waits for only a second, and is then skipped. If it is part of other work of the leader, it waits for up to 45 seconds,
+     * and then throws {@link IllegalStateException}. Such callers may take a third of the pool. Methods without
      * {@code @Scheduled} always run concurrently.
      *
      * @return true if the method is safe to run concurrently, which it isn't if it continues from a checkpoint

@@ -12,8 +12,10 @@ public final class JobBusyException extends IllegalStateException {
     private final transient CompletableFuture<?> endOfRun;
 
     JobBusyException(LeaderOnlyMethod job, CompletableFuture<?> endOfRun) {
-        super("The job " + job + " is still running. At most three callers wait for a job with a database connection,"
-                + " and for only a minute. Call the job outside the transaction, or make it @Async");
+        super(
+                "The job " + job
+                        + " is still running. A caller waits with a database connection for only 45 seconds, and"
+                        + " such callers may take only a third of the pool. Call the job outside the transaction, or make it @Async");
         this.endOfRun = endOfRun;
     }
 

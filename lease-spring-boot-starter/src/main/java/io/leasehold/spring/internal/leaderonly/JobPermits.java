@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,11 +26,11 @@ final class JobPermits {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
     private static final Duration LONG_WAIT = Duration.ofMinutes(1);
 
-    /**
-     * For the nested calls that keep a connection for longer than a second. They leave most of a default pool of ten to the
-     * running job, the lease and the requests.
-     */
-    private final Semaphore longWaits = new Semaphore(3);
+    /** The caller may have a lock that the job needs. MySQL and MariaDB would fail the job after 50 seconds. */
+    private static final Duration NESTED_WAIT = Duration.ofSeconds(45);
+
+    /** The nested calls that keep a connection for longer than a second. */
+    private final AtomicInteger longWaits = new AtomicInteger();
 
     /** The first permit of each job is granted, and the others wait. */
     private final List<Permit> queue = new ArrayList<>();
@@ -87,7 +87,7 @@ final class JobPermits {
          * Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first, or if
          * the thread holds a connection and has waited for {@link HeldConnections#LONGEST_WAIT}.
          *
-         * @param nested whether the call is part of the leader's work, which may keep its connection for another minute
+         * @param nested whether the call is part of the leader's work, which may keep its connection for longer
          */
         boolean acquire(LeaseRuntime runtime, boolean nested) {
             if (!enqueue()) {
@@ -103,11 +103,15 @@ final class JobPermits {
                         term,
                         method);
                 await(CompletableFuture.anyOf(granted, ended));
-            } else if (nested && !granted.isDone() && longWaits.tryAcquire()) {
-                try {
-                    await(runtime.either(granted, ended, LONG_WAIT));
-                } finally {
-                    longWaits.release();
+            } else if (limited && nested && !granted.isDone()) {
+                // The running job, the lease and the requests keep two thirds of the pool.
+                int allowed = ThreadTransaction.poolSize() / 3;
+                if (longWaits.getAndUpdate(count -> count < allowed ? count + 1 : count) < allowed) {
+                    try {
+                        await(runtime.either(granted, ended, NESTED_WAIT));
+                    } finally {
+                        longWaits.decrementAndGet();
+                    }
                 }
             }
             return granted.isDone() && term.isHeld();

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.transaction;
 
 import java.util.Collection;
 import java.util.List;
+import javax.sql.DataSource;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -43,6 +44,15 @@ public final class ThreadTransaction {
                 || (TransactionSynchronizationManager.isActualTransactionActive()
                         ? resources.isEmpty()
                         : TransactionSynchronizationManager.isSynchronizationActive());
+    }
+
+    /** The size of the smallest pool from which the thread is known to hold a connection. Requires spring-tx. */
+    public static int poolSize() {
+        return TransactionSynchronizationManager.getResourceMap().keySet().stream()
+                .filter(DataSource.class::isInstance)
+                .mapToInt(pool -> HikariPools.size((DataSource) pool))
+                .min()
+                .orElse(HikariPools.DEFAULT_SIZE);
     }
 
     /** Whether there is one that is synchronized with the thread, so that a commit of the state would join it. */

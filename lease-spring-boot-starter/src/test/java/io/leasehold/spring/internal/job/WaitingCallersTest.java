@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
@@ -15,7 +16,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -50,7 +50,7 @@ class WaitingCallersTest {
     private final Runnable job = leader.context().getBean("job", Runnable.class);
     private final Service service = leader.context().getBean(Service.class);
     private final TestClock clock = leader.context().getBean(TestClock.class);
-    private final DataSource pool = leader.context().getBean(DataSource.class);
+    private final HikariDataSource pool = leader.context().getBean(HikariDataSource.class);
     private CompletableFuture<Boolean> proceed = new CompletableFuture<>();
     private Future<Boolean> running = proceed;
 
@@ -95,6 +95,7 @@ class WaitingCallersTest {
 
     @BeforeEach
     void beginRun() {
+        pool.getHikariConfigMXBean().setMaximumPoolSize(10);
         CompletableFuture<Boolean> own = new CompletableFuture<>();
         proceed = own;
         cluster.attempts().clear();
@@ -187,10 +188,19 @@ class WaitingCallersTest {
         assertThat(cluster.attempts()).hasSize(2);
     }
 
-    /** Each caller has a connection of a pool of ten, and the job runs for 25 more seconds. */
+    /** Each caller has a connection of the pool, and the job runs for 25 more seconds. */
     @ParameterizedTest
-    @CsvSource({"false, 1, 0", "false, 12, 0", "true, 1, 1", "true, 3, 3", "true, 12, 3"})
-    void onlyAFewCallsOfTheLeadersOwnWorkKeepTheirConnection(boolean nested, int callers, int served) throws Exception {
+    @CsvSource({
+        "false, 10, 1, 0",
+        "false, 10, 12, 0",
+        "true, 10, 1, 1",
+        "true, 10, 3, 3",
+        "true, 10, 12, 3",
+        "true, 4, 3, 1"
+    })
+    void onlyAFewCallsOfTheLeadersOwnWorkKeepTheirConnection(boolean nested, int size, int callers, int served)
+            throws Exception {
+        pool.getHikariConfigMXBean().setMaximumPoolSize(size);
         Runnable call = nested ? () -> service.onLeader(() -> service.write(job)) : () -> service.write(job);
         List<Future<Boolean>> calls =
                 Stream.generate(() -> start(call)).limit(callers).toList();
@@ -209,7 +219,7 @@ class WaitingCallersTest {
     }
 
     @Test
-    void aNestedCallThrowsAfterAMinute() {
+    void aNestedCallThrowsAtItsLimit() {
         Future<Boolean> call = start(() -> service.onLeader(() -> service.write(job)));
 
         clock.advanceUntil(Duration.ofSeconds(10), call::isDone);

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.spring.internal.transaction.HikariPools;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;

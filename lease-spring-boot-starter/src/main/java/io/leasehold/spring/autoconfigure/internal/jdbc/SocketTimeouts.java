@@ -3,6 +3,7 @@ package io.leasehold.spring.autoconfigure.internal.jdbc;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.TestDetection;
+import io.leasehold.spring.internal.transaction.HikariPools;
 import io.leasehold.state.StateStore;
 import java.sql.Connection;
 import java.sql.SQLException;

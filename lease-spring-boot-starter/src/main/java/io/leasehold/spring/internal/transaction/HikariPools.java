@@ -1,4 +1,4 @@
-package io.leasehold.spring.autoconfigure.internal.jdbc;
+package io.leasehold.spring.internal.transaction;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.util.Locale;
@@ -8,17 +8,25 @@ import org.springframework.boot.jdbc.DataSourceUnwrapper;
 import org.springframework.util.ClassUtils;
 
 /** Reads the settings of a HikariCP pool without opening it. Works without HikariCP, which is optional. */
-final class HikariPools {
+public final class HikariPools {
+    static final int DEFAULT_SIZE = 10;
+
     private HikariPools() {}
 
+    /** The usual default for another pool. */
+    static int size(DataSource dataSource) {
+        HikariDataSource pool = unwrap(dataSource);
+        return pool == null ? DEFAULT_SIZE : pool.getMaximumPoolSize();
+    }
+
     /** Zero for another pool. */
-    static long leakThresholdMs(DataSource dataSource) {
+    public static long leakThresholdMs(DataSource dataSource) {
         HikariDataSource pool = unwrap(dataSource);
         return pool == null ? 0 : pool.getLeakDetectionThreshold();
     }
 
     /** The URL and the names of the driver's properties, in lower case. Null for an open pool, and for another pool. */
-    static @Nullable String settingsIfClosed(DataSource dataSource) {
+    public static @Nullable String settingsIfClosed(DataSource dataSource) {
         HikariDataSource pool = unwrap(dataSource);
         return pool == null || pool.isRunning()
                 ? null
