@@ -271,8 +271,9 @@ public final class Partitions implements AutoCloseable {
      *
      * <ul>
      *   <li>With the same objects, such as {@code this}, the call repeats the running one, and skips the partition.
-     *   <li>With other objects, or with any number, string or other {@link Comparable} value, the call waits for its turn. If 32
-     *       equal calls are already running or waiting, it skips the partition, and a warning is logged once.
+     *   <li>With other objects, the call waits for its turn.
+     *   <li>With an equal number, string or other {@link Comparable} value, it waits too. Up to 32 such calls that begin within a
+     *       second all run. A further one skips the partition if an equal call is still waiting there, which is logged once.
      *   <li>With another implementation of a functional interface, it is a different action, and runs at once.
      * </ul>
      *

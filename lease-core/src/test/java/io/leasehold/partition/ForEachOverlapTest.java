@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.internal.LeaseClock;
+import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.partition.PartitionWiring;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,8 +20,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,13 +34,30 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ForEachOverlapTest {
 
     private final MemoryCluster cluster = new MemoryCluster();
-    private final Partitions partitions = cluster.start();
+    private final StoppableClock clock = new StoppableClock();
+    private final Partitions partitions = cluster.start(
+            new Partitions.Handler() {},
+            own -> PartitionWiring.of(own).runOn(new Scheduler(clock, Workers.daemons("timer"), Workers.SHARED)));
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Boolean> proceed = new CompletableFuture<>();
 
     private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
 
     private record Caller(Thread thread, FutureTask<Boolean> result) {}
+
+    private static final class StoppableClock implements LeaseClock {
+        volatile @Nullable Long stoppedAtNs;
+
+        @Override
+        public long nanoTime() {
+            return Objects.requireNonNullElseGet(stoppedAtNs, System::nanoTime);
+        }
+
+        @Override
+        public long currentTimeMillis() {
+            return System.currentTimeMillis();
+        }
+    }
 
     @BeforeEach
     void awaitAll() {
@@ -44,6 +66,7 @@ class ForEachOverlapTest {
 
     @AfterEach
     void close() {
+        clock.stoppedAtNs = null;
         proceed.complete(true);
         cluster.close();
     }
@@ -109,11 +132,25 @@ class ForEachOverlapTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"WITHOUT_ARGUMENT, 8, 1", "NAMED, 8, 1", "NUMBER, 8, 8", "TEXT, 8, 8", "ENUM, 8, 8", "NUMBER, 40, 32"})
-    void equalCallsAllRunIfTheyHaveAnArgumentAndNeverPileUp(Form form, int count, int runs) throws Exception {
-        List<Caller> callers = Stream.generate(() -> inBackground(() -> call(form, 7, "a")))
-                .limit(count)
-                .toList();
+    @CsvSource({
+        "WITHOUT_ARGUMENT, 8, 0, 1",
+        "NAMED, 8, 0, 1",
+        "NUMBER, 8, 0, 8",
+        "TEXT, 8, 0, 8",
+        "ENUM, 8, 0, 8",
+        "NUMBER, 40, 0, 32",
+        "TEXT, 8, 1000, 2",
+        "TEXT, 8, 250, 4"
+    })
+    void equalCallsAllRunIfTheyHaveAnArgumentAndNeverPileUp(Form form, int count, int rateMs, int runs)
+            throws Exception {
+        long beginNs = System.nanoTime();
+        List<Caller> callers = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            clock.stoppedAtNs =
+                    beginNs + Duration.ofMillis(rateMs).multipliedBy(i).toNanos();
+            callers.add(inBackground(() -> call(form, 7, "a")));
+        }
 
         assertThat(callers).filteredOn(caller -> !caller.result.isDone()).hasSize(runs);
         assertThat(calls)

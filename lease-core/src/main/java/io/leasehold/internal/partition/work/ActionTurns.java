@@ -9,20 +9,19 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Lets the code of each action run once at a time on one partition. Thread-safe. */
 final class ActionTurns {
-    private static final Logger LOG = LoggerFactory.getLogger(ActionTurns.class);
 
     /** The end of a partition gives no signal. */
     private static final long POLL_MS = 50;
 
-    /** Limits the threads that a fixed rate leaves waiting behind a slow action. */
-    private static final int MAX_EQUAL_CALLS = 32;
+    /** Equal calls that begin within this time all run. Those of a fixed rate keep coming, and must not pile up. */
+    private static final long BURST_NS = TimeUnit.SECONDS.toNanos(1);
 
-    private record Turn(ActionId action, Thread thread) {}
+    private static final int LONGEST_BURST = 32;
+
+    private record Turn(ActionId action, Thread thread, long calledNs) {}
 
     private final PartitionContext context;
     private final BooleanSupplier ending;
@@ -38,8 +37,8 @@ final class ActionTurns {
     }
 
     /** Skips the body if it repeats an action that another thread is running, or if the work has to stop. */
-    void run(ActionId action, Runnable body) {
-        Turn own = new Turn(action, Thread.currentThread());
+    void run(ActionId action, long calledNs, Runnable body) {
+        Turn own = new Turn(action, Thread.currentThread(), calledNs);
         if (isNext(own)) {
             // Nested in an action with the same code.
             body.run();
@@ -55,18 +54,24 @@ final class ActionTurns {
         }
     }
 
+    /** A call with an argument is skipped only if an equal one is waiting, which does the same work later. */
     private synchronized boolean enqueue(Turn own) {
-        long equal =
-                queue.stream().filter(turn -> turn.action.equals(own.action)).count();
-        if (equal >= MAX_EQUAL_CALLS && !warned) {
-            warned = true;
-            LOG.warn(
-                    "{}: forEach skips a partition, because {} equal actions are running or waiting on it. If the action"
-                            + " is periodic, pass a name to forEach. Otherwise limit the concurrent calls",
-                    context.name(),
-                    equal);
+        List<Turn> equal =
+                queue.stream().filter(turn -> turn.action.equals(own.action)).toList();
+        if (!own.action.hasArgument() || equal.size() < 2) {
+            return (equal.isEmpty() || own.action.hasArgument()) && queue.add(own);
         }
-        return equal < (own.action.hasArgument() ? MAX_EQUAL_CALLS : 1) && queue.add(own);
+        if (equal.size() < LONGEST_BURST && own.calledNs - equal.get(0).calledNs < BURST_NS) {
+            return queue.add(own);
+        }
+        if (!warned) {
+            warned = true;
+            PartitionContext.LOG.warn(
+                    "{}: forEach skips a partition, because an equal action is already waiting for it. If that is"
+                            + " intended, pass a name to forEach",
+                    context.name());
+        }
+        return false;
     }
 
     boolean isBusyWith(ActionId action) {
@@ -95,7 +100,7 @@ final class ActionTurns {
             if (own.thread.isInterrupted() || context.nowNs() - begunNs >= limit.toNanos()) {
                 throw new IllegalStateException(
                         context.name() + ": an action of forEach has stopped waiting for an earlier"
-                                + " one from the same lambda expression. Give each task its own lambda, call forEach outside a"
+                                + " one from the same lambda expression. Pass a name to forEach, call it outside a"
                                 + " transaction, or raise lease.stuck-after");
             }
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(POLL_MS));

@@ -21,10 +21,11 @@ public final class ForEach {
         List<OwnedPartition> busy = new ArrayList<>();
         held.forEach(partition -> (partition.isBusyWith(id) ? busy : inTurn).add(partition));
         inTurn.addAll(busy);
+        long calledNs = held.isEmpty() ? 0 : held.get(0).nowNs();
         Throwable failure = null;
         for (OwnedPartition partition : inTurn) {
             try {
-                partition.run(id, action);
+                partition.run(id, calledNs, action);
             } catch (Throwable e) {
                 if (failure == null) {
                     failure = e;

@@ -234,15 +234,19 @@ public final class OwnedPartition {
     }
 
     /** Runs an action, unless the work has to stop. The partition doesn't move meanwhile. */
-    void run(ActionId id, Consumer<Partition> action) {
+    void run(ActionId id, long calledNs, Consumer<Partition> action) {
         if (!isOpened() || !running.tryBegin()) {
             return;
         }
         try {
-            turns.run(id, () -> runAction(action));
+            turns.run(id, calledNs, () -> runAction(action));
         } finally {
             running.end();
         }
+    }
+
+    long nowNs() {
+        return context.nowNs();
     }
 
     boolean isBusyWith(ActionId id) {
@@ -275,7 +279,7 @@ public final class OwnedPartition {
         try {
             executor.execute(() -> {
                 try {
-                    run(id, action);
+                    run(id, nowNs(), action);
                 } catch (Throwable e) {
                     LOG.warn("{}: an action of forEach has failed", this, e);
                 } finally {
