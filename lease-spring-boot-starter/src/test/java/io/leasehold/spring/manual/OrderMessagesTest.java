@@ -7,6 +7,7 @@ import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.spring.test.TestLease;
 import io.leasehold.spring.test.TestLeaseConfiguration;
@@ -112,6 +113,7 @@ class OrderMessagesTest {
     void aTestWithoutAStoreNeedsNoVolume(@TempDir Path root, CapturedOutput output) {
         withFileLease(root.resolve("mnt/shared/orders"))
                 .withPropertyValues("lease.store=none")
+                .withBean(TestDetection.MARK, Object.class)
                 .withBean(PubSubTemplate.class, () -> pubSub.template)
                 .run(context -> {
                     assertThat(context).hasNotFailed();

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.test.TestLease;
 import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.leasehold.spring.transaction.PatientFencingCheck;
@@ -69,7 +70,9 @@ class OrderReaderTest {
 
     @Test
     void aTestWithoutAStoreGetsNoWarning(CapturedOutput output) {
-        Applications.configured(instance, "lease.store: none").run(leader -> readUntilStored(leader, 1L, 2L));
+        Applications.configured(instance, "lease.store: none")
+                .withBean(TestDetection.MARK, Object.class)
+                .run(leader -> readUntilStored(leader, 1L, 2L));
 
         assertThat(Warnings.in(output)).isEmpty();
         assertThat(output).contains("not fenced: that is expected in a test");
@@ -78,6 +81,7 @@ class OrderReaderTest {
     @Test
     void aTestThatControlsTheLeaseGetsNoWarning(CapturedOutput output) {
         instance.withUserConfiguration(TestLeaseConfiguration.class)
+                .withBean(TestDetection.MARK, Object.class)
                 .withPropertyValues("lease.renew-interval=100ms")
                 .run(leader -> {
                     leader.getBean(TestLease.class).grant();
