@@ -111,7 +111,7 @@ final class HandlerBackOff {
         failures++;
         cause = Causes.rootType(failure);
         lastFailingNs = nowNs;
-        if (failing.size() < OUTAGE) {
+        if (!failsBeyondPrefetch()) {
             failing.add(id);
         }
         // With a tiny prefetch, a few bad messages would keep all good ones out.
@@ -145,6 +145,11 @@ final class HandlerBackOff {
         return held.size() == prefetch.getAsLong();
     }
 
+    /** Whether the messages behind the held ones fail too. Making room for more of them would only cost attempts. */
+    private boolean failsBeyondPrefetch() {
+        return failing.size() - OUTAGE >= Math.min(prefetch.getAsLong(), REMEMBERED_BAD);
+    }
+
     private BasicAcknowledgeablePubsubMessage leastTried() {
         return Collections.min(held, Comparator.comparingInt(HandlerBackOff::attemptOf));
     }
@@ -164,7 +169,7 @@ final class HandlerBackOff {
         BasicAcknowledgeablePubsubMessage leastTried = leastTried();
         if (attemptOf(leastTried) == 0 || !expectsOffer()) {
             nackAll();
-        } else if (attemptOf(leastTried) < OWN_ATTEMPTS || isFull()) {
+        } else if (attemptOf(leastTried) < OWN_ATTEMPTS || (isFull() && !failsBeyondPrefetch())) {
             // Once only last attempts are left, one message gives up all of its own, and frees its place for good.
             BasicAcknowledgeablePubsubMessage next = attemptOf(leastTried) > OWN_ATTEMPTS
                     ? Collections.max(held, Comparator.comparingInt(HandlerBackOff::attemptOf))

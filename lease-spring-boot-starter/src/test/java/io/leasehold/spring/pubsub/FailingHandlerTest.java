@@ -161,6 +161,27 @@ class FailingHandlerTest {
         assertThat(sent).filteredOn(message -> message.attempts > 4).hasSize(1);
     }
 
+    @Test
+    @Tag("slow")
+    void aFullPrefetchCostsNoAttemptIfTheMessagesBehindItFailToo() {
+        deadLetterPolicy = true;
+        pubSub.setPrefetch(5);
+        start();
+        sendBad(5);
+
+        leader.context().getBean(Job.class).run(() -> {
+            for (int next = 6; next <= 10; next++) {
+                for (int i = 0; i < 40 && !sent.removeIf(message -> message.replies.contains("nack")); i++) {
+                    step();
+                }
+                send("-" + next);
+            }
+            runFor(100);
+        });
+
+        assertThat(sent).hasSize(5).allMatch(message -> message.attempts <= 3);
+    }
+
     private int deliveries() {
         return sent.stream().mapToInt(message -> message.attempts).sum();
     }
@@ -383,14 +404,18 @@ class FailingHandlerTest {
     /** Delivers the nacked messages again after each step. */
     private void runFor(int seconds) {
         for (long i = 0; i < Duration.ofSeconds(seconds).dividedBy(STEP); i++) {
-            clock.advance(STEP);
-            Waits.pollWhile(() -> !clock.isAtRest(() -> true), Duration.ofMinutes(1));
+            step();
             if (!pubSub.open().isEmpty()) {
                 sent.stream()
                         .filter(message -> message.replies.contains("nack"))
                         .forEach(Sent::deliver);
             }
         }
+    }
+
+    private void step() {
+        clock.advance(STEP);
+        Waits.pollWhile(() -> !clock.isAtRest(() -> true), Duration.ofMinutes(1));
     }
 
     private void assertNothingIsHeldForTwoTtls() {
