@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -15,6 +16,7 @@ import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.deser.BasicDeserializerFactory;
+import com.fasterxml.jackson.databind.deser.ContextualDeserializer;
 import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
 import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
@@ -61,23 +63,17 @@ final class Jackson2 {
         ObjectMapper own = (ObjectMapper) bean;
         // Spring's builder turns this feature and the strictness off, so its mappers are strict only on request.
         boolean lenient = !strict && own.isEnabled(MapperFeature.DEFAULT_VIEW_INCLUSION);
-        boolean plain = !annotated
-                && !hasNamingStrategy(own)
-                && own.getRegisteredModuleIds().isEmpty()
-                && own.mixInCount() == 0;
         ThrowingFunction<byte[], T> reader =
-                orIfUnsupported(readerOf(own, type, lenient), () -> readerOf(withModules(own, plain), type, lenient));
-        // Jackson 3 needs no modules, but it would ignore the settings of any other bean.
-        return plain
-                ? orIfUnsupported(
+                orIfUnsupported(readerOf(own, type, lenient), () -> readerOf(withModules(own), type, lenient));
+        // Jackson 3 needs no modules. It is strict here, because it doesn't know how the bean finds a type's fields.
+        return annotated || !own.getRegisteredModuleIds().isEmpty()
+                ? reader
+                : orIfUnsupported(
                         reader,
-                        () -> OtherNaming.refusedBy(JsonMapper.builder()
-                                .configure(
-                                        tools.jackson.databind.DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
-                                        strict)
-                                .build()
-                                .readerFor(type)))
-                : reader;
+                        () -> JsonMapper.shared()
+                                        .readerFor(type)
+                                        .with(tools.jackson.databind.DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                                ::readValue);
     }
 
     private static <T> ThrowingFunction<byte[], T> orIfUnsupported(
@@ -106,13 +102,13 @@ final class Jackson2 {
 
     /** A later module takes precedence, so the application's deserializers are added again. */
     @SuppressWarnings("serial")
-    private static ObjectMapper withModules(ObjectMapper own, boolean plain) {
+    private static ObjectMapper withModules(ObjectMapper own) {
         List<Deserializers> custom = new ArrayList<>();
         if (own.getDeserializationContext().getFactory() instanceof BasicDeserializerFactory factory) {
             factory.getFactoryConfig().deserializers().forEach(each -> custom.add(0, each));
         }
         // The method copy() refuses most subclasses.
-        return new ObjectMapper(own) {}.registerModule(adding(plain ? List.of() : List.of(new Times())))
+        return new ObjectMapper(own) {}.registerModule(adding(List.of(new Times())))
                 .registerModules(ObjectMapper.findModules(ObjectMapper.class.getClassLoader()))
                 .registerModule(adding(custom));
     }
@@ -148,18 +144,33 @@ final class Jackson2 {
         @Override
         public @Nullable JsonDeserializer<?> findBeanDeserializer(
                 JavaType type, DeserializationConfig config, BeanDescription description) {
-            if (!type.getRawClass().getPackageName().equals("java.time")) {
-                return null;
-            }
-            return new JsonDeserializer<Object>() {
-                @Override
-                public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-                    String json = parser.currentToken().isNumeric()
-                            ? parser.getText()
-                            : context.readTree(parser).toString();
-                    return JsonMapper.shared().readValue(json, type.getRawClass());
-                }
-            };
+            return type.getRawClass().getPackageName().equals("java.time") ? new Time(type.getRawClass()) : null;
+        }
+    }
+
+    private static final class Time extends JsonDeserializer<Object> implements ContextualDeserializer {
+        private final Class<?> type;
+
+        Time(Class<?> type) {
+            this.type = type;
+        }
+
+        @Override
+        public JsonDeserializer<?> createContextual(DeserializationContext context, @Nullable BeanProperty field)
+                throws JsonMappingException {
+            return field != null
+                            && field.findPropertyFormat(context.getConfig(), type)
+                                    .hasPattern()
+                    ? context.reportBadDefinition(type, "A pattern needs jackson-datatype-jsr310")
+                    : this;
+        }
+
+        @Override
+        public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+            String json = parser.currentToken().isNumeric()
+                    ? parser.getText()
+                    : context.readTree(parser).toString();
+            return JsonMapper.shared().readValue(json, type);
         }
     }
 

@@ -26,9 +26,10 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.ThrowingFunction;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
-import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Finds the application's mapper, which can be of Jackson 2 or 3. */
@@ -71,8 +72,8 @@ final class JsonReaders {
                 return Jackson2.reader(older.get(0), type, isStrict(beans), for2);
             }
             ObjectReader reader = mappers.get(0).readerFor(type);
-            return !for3 && older.size() == 1 && Jackson2.hasNamingStrategy(older.get(0))
-                    ? inEitherNaming(reader, Jackson2.reader(older.get(0), type, isStrict(beans), false))
+            return !for3 && older.size() == 1
+                    ? withEither(reader, older.get(0), type, isStrict(beans))
                     : reader::readValue;
         }
         if (!chosen.isEmpty()) {
@@ -97,15 +98,22 @@ final class JsonReaders {
                         each -> each.getPackageName().equals(inPackage) && !FOR_WRITING.contains(each.getSimpleName()));
     }
 
-    /** A type that is written with Jackson 2 may arrive in the naming strategy of that version's bean. */
-    private static <T> ThrowingFunction<byte[], T> inEitherNaming(
-            ObjectReader reader, ThrowingFunction<byte[], T> older) {
-        ThrowingFunction<byte[], T> first = OtherNaming.refusedBy(reader);
+    /** A type that is written with Jackson 2 may arrive in a form that only the settings of that version's bean can read. */
+    private static <T> ThrowingFunction<byte[], T> withEither(
+            ObjectReader reader, Object older, Class<T> type, boolean strict) {
+        ThrowingFunction<byte[], T> first =
+                Jackson2.hasNamingStrategy(older) ? OtherNaming.refusedBy(reader) : reader::readValue;
+        ThrowingFunction<byte[], T> second = Jackson2.reader(
+                older, type, strict || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), false);
         return json -> {
             try {
                 return first.apply(json);
-            } catch (UnrecognizedPropertyException otherNaming) {
-                return older.apply(json);
+            } catch (JacksonException failure) {
+                try {
+                    return second.apply(json);
+                } catch (RuntimeException alsoRefused) {
+                    throw failure;
+                }
             }
         };
     }

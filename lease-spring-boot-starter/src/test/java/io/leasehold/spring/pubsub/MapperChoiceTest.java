@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.mockito.Mockito.mock;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -65,6 +68,20 @@ class MapperChoiceTest {
 
     record Written(
             @JsonSerialize(using = ToStringSerializer.class) String customerName, Instant placedAt) {}
+
+    record Numbered(
+            @JsonSerialize(using = ToStringSerializer.class) long orderNo) {}
+
+    /** Only a mapper that may use private fields can read it. */
+    static final class Hidden {
+        private @Nullable Instant at;
+        private Optional<String> note = Optional.empty();
+
+        @Override
+        public String toString() {
+            return at + " " + note.orElse("");
+        }
+    }
 
     record WrittenBy3(
             @tools.jackson.databind.annotation.JsonSerialize String customerName) {}
@@ -115,6 +132,13 @@ class MapperChoiceTest {
                         olderIsSnake,
                         CAMEL.replace("{", "{'new':1,"),
                         new Written("A", TIME)),
+                new Row("the older naming and a primitive", olderIsSnake, "{'order_no':7}", new Numbered(7)),
+                new Row(
+                        "a leftover bean and an invalid time",
+                        leftoverBesideSnake,
+                        Written.class,
+                        "{'customer_name':'A','placed_at':'soon'}",
+                        null),
                 new Row("a subclass", List.of(new Subclass()), CAMEL, order),
                 new Row("a plain bean and another naming", plain, Order.class, SNAKE, null),
                 new Row("a plain bean and an invalid time", plain, Order.class, "{'placedAt':'soon'}", null),
@@ -183,12 +207,45 @@ class MapperChoiceTest {
     @ParameterizedTest
     @MethodSource
     void commonTypesNeedNoModuleOnTheClassPath(Row row) throws ReflectiveOperationException {
-        ClassLoader without = new OverridingClassLoader(getClass().getClassLoader()) {
+        Object mapper = mapperWithoutModules();
+        if (row.type == Named.class) {
+            // This loader's mapper doesn't know the annotation's class.
+            Class<?> strategies =
+                    mapper.getClass().getClassLoader().loadClass(PropertyNamingStrategies.class.getName());
+            ReflectionTestUtils.invokeMethod(
+                    mapper,
+                    "setPropertyNamingStrategy",
+                    strategies.getField("SNAKE_CASE").get(null));
+        }
+
+        if (row.expected == null) {
+            assertThatExceptionOfType(RuntimeException.class)
+                    .isThrownBy(() -> readWith(mapper, row.type, row.json))
+                    .withMessageContaining("customer_name");
+        } else {
+            assertThat(readWith(mapper, row.type, row.json)).isEqualTo(row.expected);
+        }
+    }
+
+    @Test
+    void jackson3LeavesNoFieldEmptyThatOnlyTheBeanCanSee() throws ReflectiveOperationException {
+        Object mapper = mapperWithoutModules();
+        ReflectionTestUtils.invokeMethod(mapper, "setVisibility", PropertyAccessor.FIELD, Visibility.ANY);
+
+        assertThat(readWith(mapper, Hidden.class, "{'at':'" + TIME + "'}")).hasToString(TIME + " ");
+        assertThatExceptionOfType(RuntimeException.class)
+                .isThrownBy(() -> readWith(mapper, Hidden.class, "{'note':'A'}"));
+    }
+
+    private static Object mapperWithoutModules() throws ReflectiveOperationException {
+        ClassLoader without = new OverridingClassLoader(MapperChoiceTest.class.getClassLoader()) {
             @Override
             protected boolean isEligibleForOverriding(String name) {
-                return name.startsWith(Jackson2.class.getName())
-                        || name.startsWith(OtherNaming.class.getName())
-                        || name.startsWith(ObjectMapper.class.getPackageName());
+                return Stream.of(
+                                Jackson2.class.getName(),
+                                OtherNaming.class.getName(),
+                                ObjectMapper.class.getPackageName())
+                        .anyMatch(name::startsWith);
             }
 
             @Override
@@ -196,26 +253,14 @@ class MapperChoiceTest {
                 return Collections.emptyEnumeration();
             }
         };
-        Object mapper =
-                without.loadClass(ObjectMapper.class.getName()).getConstructor().newInstance();
-        if (row.type == Named.class) {
-            // This loader's mapper doesn't know the annotation's class.
-            Object strategy = without.loadClass(PropertyNamingStrategies.class.getName())
-                    .getField("SNAKE_CASE")
-                    .get(null);
-            ReflectionTestUtils.invokeMethod(mapper, "setPropertyNamingStrategy", strategy);
-        }
-        Function<byte[], ?> reader = Objects.requireNonNull(ReflectionTestUtils.invokeMethod(
-                without.loadClass(Jackson2.class.getName()), "reader", mapper, row.type, false, false));
-        byte[] json = row.json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+        return without.loadClass(ObjectMapper.class.getName()).getConstructor().newInstance();
+    }
 
-        if (row.expected == null) {
-            assertThatExceptionOfType(RuntimeException.class)
-                    .isThrownBy(() -> reader.apply(json))
-                    .withMessageContaining("customer_name");
-        } else {
-            assertThat(reader.apply(json)).isEqualTo(row.expected);
-        }
+    private static Object readWith(Object mapper, Class<?> type, String json) throws ClassNotFoundException {
+        Class<?> jackson2 = mapper.getClass().getClassLoader().loadClass(Jackson2.class.getName());
+        Function<byte[], ?> reader = Objects.requireNonNull(
+                ReflectionTestUtils.invokeMethod(jackson2, "reader", mapper, type, false, false));
+        return reader.apply(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
     }
 
     private static Object read(List<Object> all, Class<?> type, String json) {
