@@ -20,7 +20,7 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
     /** A time that became due while the request was on its way is no sign of a mistake. */
     private static final Duration JUST_DUE = Duration.ofMinutes(1);
 
-    /** @throws IllegalArgumentException if the time precedes a run that has failed or was missed */
+    /** @throws IllegalArgumentException if the time is no scheduled one, and precedes a run that has failed or was missed */
     static RunChoice of(JobRecord record, Schedule schedule, @Nullable Instant asOf, Instant now) {
         Instant requested = Objects.requireNonNullElse(asOf, now);
         Instant until = requested.isAfter(now) ? now : requested;
@@ -41,7 +41,10 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
             return new RunChoice(until, null, "");
         }
         Instant later = record.next().isBefore(now.minus(JUST_DUE)) ? record.next() : record.failedTime();
-        if (later != null) {
+        // A new record doesn't know the scheduled times before it, as after a move to another lease.
+        boolean isScheduled = schedule instanceof Schedule.Cron
+                && schedule.first(until.minusSeconds(1)).equals(until);
+        if (later != null && !isScheduled) {
             throw new IllegalArgumentException("The job has no completed run for " + later + ", which is after "
                     + requested + ". Give that time, or the current one. Check the time zone: Z stands for UTC");
         }

@@ -274,6 +274,19 @@ class RequestedRunTest {
 
     @Test
     @Tag("slow")
+    void aScheduledTimeFromBeforeTheRecordIsAccepted() {
+        Instance leader = failUntil(cluster.lead("02 00:00", Cron.class), "02 05:00");
+
+        for (String night : List.of("01 02:00", "02 02:00")) {
+            request(leader, night);
+            leader.runUntil("02 05:00");
+        }
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
+    }
+
+    @Test
+    @Tag("slow")
     void aTimeThatBecomesDueDuringARequestIsNoMistake() {
         Instance leader = cluster.lead("01 00:00", Cron.class);
         leader.scheduler().clock().skipTo(at("01 02:00:10"));
