@@ -221,7 +221,7 @@ enum Mutant {
             List.of(FOR_EACH, CALLS_BY_HAND),
             core(
                     "internal/partition/work/OwnedPartition",
-                    "turns.run(id, () -> runAction(action));",
+                    "turns.run(id, calledNs, () -> runAction(action));",
                     "runAction(action);")),
     THE_NEXT_LEADER_FORGETS_A_PAUSE(
             "Safety",
