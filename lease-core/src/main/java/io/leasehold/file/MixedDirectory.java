@@ -24,7 +24,7 @@ final class MixedDirectory {
 
     private static final Logger LOG = LoggerFactory.getLogger(MixedDirectory.class);
     private static final String SEAL_TEXT = "{\"note\":\"Keeps Leasehold 29346d7 out of this directory\"}";
-    private static final String PAGE = "See lease-core/docs/upgrading.md.";
+    private static final String PAGE = "See lease-core/docs/older-releases.md.";
 
     private interface Parser<T> {
         T parse(byte[] contents, long epoch) throws UnreadableException;

@@ -36,7 +36,7 @@ class MixedDirectoryTest {
 
         try (LogCapture log = new LogCapture(MixedDirectory.class)) {
             assertThat(store.replace(store.read(), LeaseRecords.claim("b", 2))).isEqualTo(WriteOutcome.CONFIRMED);
-            assertThat(log.warnings()).singleElement().asString().contains("7.json", "upgrading.md");
+            assertThat(log.warnings()).singleElement().asString().contains("7.json", "older-releases.md");
         }
         assertThat(directory.names()).containsExactly("7.json", SEAL, "marker.json", "term-1.json", "term-2.json");
     }
@@ -47,7 +47,7 @@ class MixedDirectoryTest {
         FileLeaseStore store = claimed();
         writeFormat1(released ? 1 : -29, released);
 
-        assertThatThrownBy(store::read).hasMessageContainingAll("two histories", "7.json", "upgrading.md");
+        assertThatThrownBy(store::read).hasMessageContainingAll("two histories", "7.json", "older-releases.md");
 
         directory.delete("term-1.json");
         assertThat(store.read().epoch()).isEqualTo(7);
