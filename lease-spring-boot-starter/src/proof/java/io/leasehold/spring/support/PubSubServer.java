@@ -53,6 +53,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     private final Set<String> received = new HashSet<>();
     private final List<String> acknowledged = new ArrayList<>();
     private final List<Pull> pulls = new ArrayList<>();
+    private final Set<String> subscriptions = new HashSet<>();
     private final Server server;
     private final Map<String, Integer> attempts = new HashMap<>();
     private final Map<String, String> ids = new HashMap<>();
@@ -165,6 +166,11 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
 
     public synchronized int openStreams() {
         return pulls.size();
+    }
+
+    /** The full names for which clients have requested a stream. */
+    public synchronized Set<String> requestedSubscriptions() {
+        return Set.copyOf(subscriptions);
     }
 
     public synchronized int requestedStreams() {
@@ -300,6 +306,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
         public void onNext(StreamingPullRequest request) {
             synchronized (PubSubServer.this) {
                 if (!request.getSubscription().isEmpty()) {
+                    subscriptions.add(request.getSubscription());
                     open(request.getMaxOutstandingMessages());
                 } else if (pulls.contains(this)) {
                     // The client reconnects if its keep-alive gets no answer.
