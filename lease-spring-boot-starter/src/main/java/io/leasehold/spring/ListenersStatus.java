@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param startFailure why a container could not be started, failed later, or hasn't started after a pause; null once all run
  * @param startFailures how often containers could not be started, or failed later, since the application started
  * @param refusedMessages how many messages were not handled because this process did not hold the lease
- * @param skippedCalls how many calls of {@link LeaderOnly} methods were skipped because this process did not lead
+ * @param skippedCalls how many calls of {@link LeaderOnly} methods were skipped because this process did not lead,
+ *     or because their job was already running
  */
 public record ListenersStatus(
         Stage stage,

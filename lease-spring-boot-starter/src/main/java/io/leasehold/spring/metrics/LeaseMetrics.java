@@ -173,7 +173,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                     () -> lifecycle.listeners().refusedMessages());
             counter(
                     "lease.calls.skipped",
-                    "Calls of @LeaderOnly methods skipped because this process did not lead",
+                    "Calls of @LeaderOnly methods skipped because this process did not lead, or the job was running",
                     name,
                     () -> lifecycle.listeners().skippedCalls());
             counter(
