@@ -67,8 +67,9 @@ final class Acts {
         for (String replica : Processes.REPLICAS) {
             terminal.event(replica + " for Prometheus: " + processes.prometheusUrl(replica));
         }
-        awaitLeaderAfter(Leader.NONE, "the replicas to start and elect a leader");
+        // The lease table exists only after a replica has started.
         poller.awaitUp(Processes.REPLICAS);
+        awaitLeaderAfter(Leader.NONE, "the replicas to elect a leader");
     }
 
     private boolean killLeader() throws Exception {

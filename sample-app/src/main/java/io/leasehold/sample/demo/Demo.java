@@ -80,7 +80,10 @@ public final class Demo {
         } catch (Exception e) {
             if (stage != Stage.INTERRUPTED) {
                 terminal.heading("The demo could not finish: " + e.getMessage());
-                Optional.ofNullable(e.getCause()).ifPresent(cause -> terminal.plain("Cause: " + cause));
+                // The text of an H2 exception continues with the server's stack trace.
+                Optional.ofNullable(e.getCause())
+                        .flatMap(cause -> cause.toString().lines().findFirst())
+                        .ifPresent(cause -> terminal.plain("Cause: " + cause));
             }
             return EXIT_UNFINISHED;
         } finally {
@@ -95,7 +98,7 @@ public final class Demo {
                 Starts a message broker with a database, a publisher of orders, and two replicas, each in its own process.
                 The leader stores the orders. It is killed, frozen and shut down, and each time the standby takes over.""");
         terminal.plain("Watch it live: " + new LivePage(processes.leaseUrls()).url());
-        Poller poller = new Poller(processes, terminal, options.timeout());
+        Poller poller = new Poller(processes, terminal, options.timeout(), System::nanoTime);
         processes.start(List.of(Processes.BACKEND), "with the broker and the database");
         poller.awaitUp(List.of(Processes.BACKEND));
         try (Database database = Database.open(processes.databaseUrl())) {

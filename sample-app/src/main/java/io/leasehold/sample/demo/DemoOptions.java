@@ -19,7 +19,7 @@ record DemoOptions(Duration ttl, Duration publishEvery, Duration calm, Duration 
               --ttl=3s               the ttl of the lease
               --publish-every=100ms  the time from one order to the next
               --calm=1s              the pause between two faults
-              --patience=120s        the timeout for each expected event
+              --patience=120s        the timeout for each expected event; a start may take ten times as long
             """;
 
     /**

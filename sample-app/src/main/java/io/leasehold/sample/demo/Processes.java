@@ -80,6 +80,14 @@ final class Processes {
         running.values().forEach(child -> child.poll(terminal));
     }
 
+    /** The names of the processes that weren't up yet at the last poll. */
+    List<String> starting() {
+        return running.keySet().stream()
+                .filter(name -> get(name).state() == State.STARTING)
+                .sorted()
+                .toList();
+    }
+
     boolean isUp(String name) {
         return get(name).state() == State.UP;
     }

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 
 /** Prints the demo's output as whole lines without control characters, so that it reads the same in a file. */
 final class Terminal {
-    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
 
     private final PrintStream out;
     private final LongSupplier clockNs;

@@ -15,17 +15,17 @@ class TerminalTest {
     private final Terminal terminal = new Terminal(new PrintStream(output, true, UTF_8), clockNs::get);
 
     @Test
-    void progressIsPrintedAfterTwoSecondsWithoutOutput() {
-        pollFor(5);
+    void progressIsPrintedAfterTenSecondsWithoutOutput() {
+        pollFor(25);
         terminal.event("A is up");
-        pollFor(2);
+        pollFor(10);
 
         assertThat(output.toString(UTF_8).lines())
                 .containsExactly(
-                        "     2.0 s  ... waiting",
-                        "     4.0 s  ... waiting",
-                        "     5.0 s  A is up",
-                        "     7.0 s  ... waiting");
+                        "    10.0 s  ... waiting",
+                        "    20.0 s  ... waiting",
+                        "    25.0 s  A is up",
+                        "    35.0 s  ... waiting");
     }
 
     private void pollFor(int seconds) {
