@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.devtools.restart.classloader.RestartClassLoader;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -30,24 +31,29 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** The ways in which an application can be run. */
-@Tag("slow")
 class EnvironmentsTest {
 
     @TempDir
     Path directory;
 
+    /** Has no tag, so that the gate runs it on Java 25. */
     @ParameterizedTest
-    @ValueSource(strings = {"true", "false"})
-    void threadsMayBeVirtual(String virtual) {
-        leadWorkAndRelease("spring.threads.virtual.enabled=" + virtual);
+    @ValueSource(booleans = {true, false})
+    void threadsMayBeVirtual(boolean virtual) {
+        Work work = leadWorkAndRelease("spring.threads.virtual.enabled=" + virtual);
+
+        assertThat(work.thread())
+                .startsWith(virtual && Runtime.version().feature() >= 21 ? "VirtualThread[" : "Thread[");
     }
 
     @Test
+    @Tag("slow")
     void beansMayBeLazy() {
         leadWorkAndRelease("spring.main.lazy-initialization=true");
     }
 
     @Test
+    @Tag("slow")
     void jacksonNeedsNoAutoConfiguration() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
@@ -60,6 +66,7 @@ class EnvironmentsTest {
     }
 
     @Test
+    @Tag("slow")
     void twoContextsInOneProcessAreTwoReplicas() {
         try (ConfigurableApplicationContext first = application("orders").run()) {
             LeaderLease leader = first.getBean(LeaderLease.class);
@@ -80,6 +87,7 @@ class EnvironmentsTest {
     }
 
     @Test
+    @Tag("slow")
     void developmentToolsMayRestartTheApplication() throws Exception {
         ClassLoader base = getClass().getClassLoader();
         URL classes = getClass().getProtectionDomain().getCodeSource().getLocation();
@@ -100,15 +108,17 @@ class EnvironmentsTest {
         }
     }
 
-    private void leadWorkAndRelease(String property) {
+    private Work leadWorkAndRelease(String property) {
+        Work work;
         try (ConfigurableApplicationContext context =
                 application("orders").properties(property).run()) {
             await().until(context.getBean(LeaderLease.class)::isHeld);
             await().until(context.getBean(Poller.class)::isRunning);
-            Work work = context.getBean(Work.class);
+            work = context.getBean(Work.class);
             await().until(() -> work.calls() > 1);
         }
         assertThat(directory.resolve("orders/term-1.json")).content().contains("\"released\":true");
+        return work;
     }
 
     private SpringApplicationBuilder application(String name) {
@@ -127,7 +137,7 @@ class EnvironmentsTest {
 
     @Configuration(proxyBeanMethods = false)
     @EnableScheduling
-    @ImportAutoConfiguration(LeaseAutoConfiguration.class)
+    @ImportAutoConfiguration({LeaseAutoConfiguration.class, TaskSchedulingAutoConfiguration.class})
     static class Application {
 
         @Bean
@@ -143,11 +153,17 @@ class EnvironmentsTest {
 
     static class Work {
         private final AtomicInteger calls = new AtomicInteger();
+        private volatile String thread = "";
 
         @LeaderOnly
         @Scheduled(fixedDelay = 20)
         public void run() {
+            thread = Thread.currentThread().toString();
             calls.incrementAndGet();
+        }
+
+        public String thread() {
+            return thread;
         }
 
         public int calls() {

@@ -30,7 +30,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -249,10 +248,9 @@ class OverlapTest {
         assertThat(checkpoints).containsExactly(0, 1, 2);
     }
 
-    /** Spring Boot uses this scheduler for virtual threads. */
+    /** Spring Boot uses this scheduler for virtual threads. The test has no tag, so that the gate runs it on Java 25. */
     @ParameterizedTest
     @ValueSource(classes = {Cron.class, Rate.class})
-    @Tag("slow")
     void aSchedulerWithAThreadForEachCallBeginsNoSecondRun(Class<?> type) {
         cluster.set("cron=* * * * * *", "rate=20ms", "delay=0s");
         cluster.inEachRun(proceed::join);
