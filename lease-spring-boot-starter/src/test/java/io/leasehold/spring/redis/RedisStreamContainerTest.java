@@ -2,21 +2,23 @@ package io.leasehold.spring.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.anyLong;
+import static org.mockito.Mockito.atLeast;
+import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.spy;
 import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.Internals;
-import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.support.Renewals;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,10 +97,29 @@ class RedisStreamContainerTest {
 
     @Test
     void anOutageDoesNotLimitTheWaitForTheOpenRead() {
-        ListenerContainer container =
-                RedisStreamContainer.of("orders", guard(new Streams(reading)), LeaseRuntime.SYSTEM, List.of());
+        TestClock clock = TestClock.running();
+        Streams streams = new Streams(reading);
+        var container = spy(guard(streams));
+        doReturn(true).when(container).isDisconnected(anyLong(), any());
+        try (Replica replica = Replica.start(store, context -> {
+            clock.applyTo(context);
+            context.registerBean("orders", StreamMessageListenerContainer.class, () -> container);
+        })) {
+            await().until(streams::isRunning);
+            reading.active = true;
+            await().untilAsserted(() -> verify(container, atLeast(2)).isDisconnected(anyLong(), any()));
+            other.start();
 
-        assertThat(Internals.adapterOf(container).isGuarded()).isFalse();
+            replica.lease().stepDown();
+            await().until(() -> !streams.isRunning());
+            // Other containers without a connection get half a ttl to stop.
+            clock.advance(Duration.ofMinutes(40));
+            Renewals.awaitSome(replica.lease());
+            assertThat(other.isHeld()).isFalse();
+
+            reading.active = false;
+            await().until(other::isHeld);
+        }
     }
 
     @Test
@@ -112,7 +133,7 @@ class RedisStreamContainerTest {
         verify(late, times(2)).isActive();
     }
 
-    private static StreamMessageListenerContainer<?, ?> guard(Streams streams) {
+    private static GuardedStreamMessageListenerContainer<?, ?> guard(Streams streams) {
         var guarded = GuardedStreamMessageListenerContainer.of(streams);
         guarded.receive(StreamOffset.fromStart("orders"), entry -> {});
         return guarded;

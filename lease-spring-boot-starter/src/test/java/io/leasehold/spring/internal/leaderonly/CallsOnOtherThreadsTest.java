@@ -276,7 +276,8 @@ class CallsOnOtherThreadsTest {
 
                     context.getBean(LeaderLease.class).rest(Duration.ofDays(1));
 
-                    await().until(() -> listeners(context).stage() == ListenersStatus.Stage.HELD_BACK);
+                    clock.advanceUntil(
+                            Duration.ofSeconds(1), () -> listeners(context).stage() == ListenersStatus.Stage.HELD_BACK);
                     assertThat(log).contains("1 @Async calls of @LeaderOnly methods haven't begun");
                     clock.advance(Duration.ofHours(2));
                 });
