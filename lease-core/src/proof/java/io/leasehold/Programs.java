@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -13,6 +14,10 @@ public final class Programs {
 
     /** Runs a program that has to succeed, and returns its output. */
     public static String run(Path directory, List<String> command) throws Exception {
+        return run(directory, command, Duration.ofMinutes(2));
+    }
+
+    public static String run(Path directory, List<String> command, Duration timeout) throws Exception {
         Requirements.require(Files.isExecutable(Path.of(command.get(0))), command.get(0) + " is not installed");
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(command)
@@ -21,7 +26,7 @@ public final class Programs {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            assertThat(process.waitFor(2, TimeUnit.MINUTES))
+            assertThat(process.waitFor(timeout.toSeconds(), TimeUnit.SECONDS))
                     .as("%s ends", command)
                     .isTrue();
             String text = Files.readString(output);

@@ -1,7 +1,6 @@
 package io.leasehold.spring.support;
 
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.google.protobuf.ByteString;
 import com.google.pubsub.v1.DeadLetterPolicy;
@@ -14,13 +13,12 @@ import com.google.pubsub.v1.Subscription;
 import com.google.pubsub.v1.Topic;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +26,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
-import org.springframework.util.StringUtils;
 
 /** Google's Pub/Sub emulator, in a process of its own. Each subscription has a topic of the same name. */
 @NullMarked
@@ -44,9 +41,9 @@ public final class PubSubEmulator implements AutoCloseable {
     private final Process process;
     private final ManagedChannel channel;
 
-    /** Skips the test if the emulator is missing, even with {@code leasehold.require-all}: not every machine can install it. */
+    /** Skips the test if the emulator is missing. */
     public PubSubEmulator() throws IOException {
-        Path jar = findJar();
+        Path jar = Requirements.pubSubEmulator();
         process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -64,26 +61,6 @@ public final class PubSubEmulator implements AutoCloseable {
         channel = ManagedChannelBuilder.forAddress("127.0.0.1", port)
                 .usePlaintext()
                 .build();
-    }
-
-    /** Looks beside each {@code gcloud} on the path. */
-    private static Path findJar() throws IOException {
-        for (String directory : StringUtils.tokenizeToStringArray(System.getenv("PATH"), File.pathSeparator)) {
-            Path gcloud = Path.of(directory, "gcloud");
-            if (Files.exists(gcloud)) {
-                Path lib = gcloud.toRealPath()
-                        .resolveSibling("../platform/pubsub-emulator/lib")
-                        .normalize();
-                if (Files.isDirectory(lib)) {
-                    try (DirectoryStream<Path> jars = Files.newDirectoryStream(lib, "*.jar")) {
-                        for (Path jar : jars) {
-                            return jar;
-                        }
-                    }
-                }
-            }
-        }
-        return abort("Google's Pub/Sub emulator is not installed (package google-cloud-cli-pubsub-emulator)");
     }
 
     public int port() {

@@ -104,11 +104,13 @@ class CodeBlocksTest {
     @ParameterizedTest
     @MethodSource("emulatorSettings")
     void theSampleIsTestedWithTheSettingsForTheEmulator(Block block) {
-        Path test = Path.of("../sample-app/src/proof/java/io/leasehold/sample/PubSubRoleIT.java");
+        var quickstart = Applications.properties(
+                Page.read(Manual.ROOT.resolve("sample-app/quickstart/src/main/resources/application.yml"))
+                        .text());
         var properties = (EnumerablePropertySource<?>) Applications.properties(block.code());
 
         assertThat(properties.getPropertyNames())
-                .allSatisfy(key -> assertThat(test).content().contains("--" + key + "="));
+                .allSatisfy(key -> assertThat(quickstart.getProperty(key)).isEqualTo(properties.getProperty(key)));
     }
 
     @ParameterizedTest
