@@ -62,7 +62,9 @@ final class Jackson2 {
     static <T> ThrowingFunction<byte[], T> reader(Object bean, Class<T> type, boolean strict, boolean annotated) {
         ObjectMapper own = (ObjectMapper) bean;
         // Spring's builder turns this feature and the strictness off, so its mappers are strict only on request.
-        boolean lenient = !strict && own.isEnabled(MapperFeature.DEFAULT_VIEW_INCLUSION);
+        boolean lenient = !strict
+                && own.isEnabled(MapperFeature.DEFAULT_VIEW_INCLUSION)
+                && own.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         ThrowingFunction<byte[], T> reader =
                 orIfUnsupported(readerOf(own, type, lenient), () -> readerOf(withModules(own), type, lenient));
         // Jackson 3 needs no modules. It is strict here, because it doesn't know how the bean finds a type's fields.
@@ -74,6 +76,12 @@ final class Jackson2 {
                                         .readerFor(type)
                                         .with(tools.jackson.databind.DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                                 ::readValue);
+    }
+
+    /** Reads only what the bean itself reads. Even a lenient bean refuses a message in another naming strategy. */
+    static <T> ThrowingFunction<byte[], T> unextendedReader(Object bean, Class<T> type) {
+        ObjectMapper own = (ObjectMapper) bean;
+        return readerOf(own, type, !own.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
     }
 
     private static <T> ThrowingFunction<byte[], T> orIfUnsupported(
@@ -95,9 +103,12 @@ final class Jackson2 {
     /** By default, this version would read the first of two objects, and drop the second. */
     private static <T> ThrowingFunction<byte[], T> readerOf(ObjectMapper mapper, Class<T> type, boolean lenient) {
         ObjectReader reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-        return lenient && mapper.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                ? json -> reader.withHandler(new ExtraFields(json)).readValue(json)
-                : reader::readValue;
+        // A handler of the application decides on unknown fields itself.
+        if (!lenient || reader.getConfig().getProblemHandlers() != null) {
+            return reader::readValue;
+        }
+        ObjectReader strict = reader.with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        return json -> strict.withHandler(new ExtraFields(json)).readValue(json);
     }
 
     /** A later module takes precedence, so the application's deserializers are added again. */

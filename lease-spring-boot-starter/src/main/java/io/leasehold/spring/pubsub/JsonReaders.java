@@ -62,21 +62,25 @@ final class JsonReaders {
                 : List.of();
         boolean usesOlder = !older.isEmpty() && (for2 == for3 ? mappers.isEmpty() : for2);
         List<?> chosen = usesOlder ? older : mappers;
-        if (chosen.size() == 1) {
-            LOG.info(
-                    "The bean '{}' of Jackson {} reads Pub/Sub messages as {}",
-                    nameOf(chosen.get(0), beans),
-                    usesOlder ? 2 : 3,
-                    type.getName());
-            if (usesOlder) {
-                return Jackson2.reader(older.get(0), type, isStrict(beans), for2);
-            }
-            ObjectReader reader = mappers.get(0).readerFor(type);
-            return !for3 && older.size() == 1
-                    ? withEither(reader, older.get(0), type, isStrict(beans))
-                    : reader::readValue;
+        if (chosen.size() != 1) {
+            logDefaultMapper(type, !chosen.isEmpty(), beans);
+            return ofDefaultMapper(type);
         }
-        if (!chosen.isEmpty()) {
+        if (!usesOlder && !for3 && older.size() == 1) {
+            return withEither(mappers.get(0), older.get(0), type, beans);
+        }
+        LOG.info(
+                "The bean '{}' of Jackson {} reads Pub/Sub messages as {}",
+                nameOf(chosen.get(0), beans),
+                usesOlder ? 2 : 3,
+                type.getName());
+        return usesOlder
+                ? Jackson2.reader(older.get(0), type, isStrict(beans), for2)
+                : mappers.get(0).readerFor(type)::readValue;
+    }
+
+    private static void logDefaultMapper(Class<?> type, boolean severalBeans, BeanFactory beans) {
+        if (severalBeans) {
             LOG.warn(
                     "A default mapper reads Pub/Sub messages as {}, because there are several mapper beans. Mark one as @Primary",
                     type.getName());
@@ -89,7 +93,6 @@ final class JsonReaders {
         } else {
             LOG.info("A default mapper of Jackson 3 reads Pub/Sub messages as {}", type.getName());
         }
-        return ofDefaultMapper(type);
     }
 
     private static boolean affectReading(Set<Class<?>> annotations, String inPackage) {
@@ -98,13 +101,41 @@ final class JsonReaders {
                         each -> each.getPackageName().equals(inPackage) && !FOR_WRITING.contains(each.getSimpleName()));
     }
 
-    /** A type that is written with Jackson 2 may arrive in a form that only the settings of that version's bean can read. */
+    /**
+     * A type that is written with Jackson 2 may depend on the settings of that version's bean, and Jackson 3 would misread it
+     * without an error. That bean therefore comes first, unless it lacks the application's naming strategy.
+     */
     private static <T> ThrowingFunction<byte[], T> withEither(
-            ObjectReader reader, Object older, Class<T> type, boolean strict) {
-        ThrowingFunction<byte[], T> first =
-                Jackson2.hasNamingStrategy(older) ? OtherNaming.refusedBy(reader) : reader::readValue;
-        ThrowingFunction<byte[], T> second = Jackson2.reader(
-                older, type, strict || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), false);
+            ObjectMapper newer, Object older, Class<T> type, ListableBeanFactory beans) {
+        ObjectReader reader = newer.readerFor(type);
+        boolean olderHasNaming = Jackson2.hasNamingStrategy(older);
+        boolean newerFirst = !olderHasNaming && reader.getConfig().getPropertyNamingStrategy() != null;
+        LOG.info(
+                "The bean '{}' of Jackson {} reads Pub/Sub messages as {}, and '{}' reads those that it refuses",
+                nameOf(newerFirst ? newer : older, beans),
+                newerFirst ? 3 : 2,
+                type.getName(),
+                nameOf(newerFirst ? older : newer, beans));
+        boolean strict = isStrict(beans) || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        ThrowingFunction<byte[], T> either = orElse(
+                olderHasNaming || newerFirst ? OtherNaming.refusedBy(reader) : reader::readValue,
+                Jackson2.reader(older, type, strict, false));
+        if (newerFirst) {
+            return either;
+        }
+        ThrowingFunction<byte[], T> own = Jackson2.unextendedReader(older, type);
+        return json -> {
+            try {
+                return own.apply(json);
+            } catch (RuntimeException refused) {
+                return either.apply(json);
+            }
+        };
+    }
+
+    /** If both readers refuse a message, it throws the failure of the first. */
+    private static <T> ThrowingFunction<byte[], T> orElse(
+            ThrowingFunction<byte[], T> first, ThrowingFunction<byte[], T> second) {
         return json -> {
             try {
                 return first.apply(json);

@@ -6,14 +6,17 @@ import static org.mockito.Mockito.mock;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
@@ -25,6 +28,7 @@ import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
@@ -83,6 +87,20 @@ class MapperChoiceTest {
         }
     }
 
+    /** Jackson 3 doesn't fill a list through its getter. */
+    static final class Basket {
+        private final List<String> items = new ArrayList<>();
+
+        @JsonSerialize(contentUsing = ToStringSerializer.class)
+        public List<String> getItems() {
+            return items;
+        }
+    }
+
+    @JsonIgnoreProperties(ignoreUnknown = true)
+    record Tolerant(
+            @JsonSerialize(using = ToStringSerializer.class) String customerName) {}
+
     record WrittenBy3(
             @tools.jackson.databind.annotation.JsonSerialize String customerName) {}
 
@@ -139,6 +157,18 @@ class MapperChoiceTest {
                         Written.class,
                         "{'customer_name':'A','placed_at':'soon'}",
                         null),
+                new Row(
+                        "the module of the older bean",
+                        List.of(withModule(), new JsonMapper()),
+                        "{'customerName':'A','placedAt':5}",
+                        new Written("A", Instant.ofEpochMilli(5))),
+                new Row("the older bean's default naming", leftoverBesideSnake, CAMEL, new Written("A", TIME)),
+                new Row("a tolerant type beside SNAKE_CASE", leftoverBesideSnake, SNAKE, new Tolerant("A")),
+                new Row(
+                        "a lenient older bean with another naming",
+                        List.of(lenientSnake(), new JsonMapper()),
+                        CAMEL,
+                        new Written("A", TIME)),
                 new Row("a subclass", List.of(new Subclass()), CAMEL, order),
                 new Row("a plain bean and another naming", plain, Order.class, SNAKE, null),
                 new Row("a plain bean and an invalid time", plain, Order.class, "{'placedAt':'soon'}", null),
@@ -167,6 +197,33 @@ class MapperChoiceTest {
         } else {
             assertThat(read(row.beans, row.type, row.json)).isEqualTo(row.expected);
         }
+    }
+
+    @Test
+    void aTypeThatJackson2WritesIsReadByItsBeanFirst(CapturedOutput log) {
+        Basket basket = (Basket) read(List.of(new ObjectMapper(), new JsonMapper()), Basket.class, "{'items':['a']}");
+
+        assertThat(basket.getItems()).containsExactly("a");
+        assertThat(log).contains("The bean 'bean0' of Jackson 2 reads", "'bean1' reads those that it refuses");
+    }
+
+    @Test
+    void theBeansOwnHandlerGetsTheUnknownFields() {
+        ObjectMapper mapper = new ObjectMapper().addHandler(new DeserializationProblemHandler() {
+            @Override
+            public boolean handleUnknownProperty(
+                    DeserializationContext context,
+                    JsonParser parser,
+                    JsonDeserializer<?> reader,
+                    Object bean,
+                    String name)
+                    throws IOException {
+                return ((Basket) bean).getItems().add(parser.getText());
+            }
+        });
+
+        assertThat(((Basket) read(List.of(mapper), Basket.class, "{'item':'a'}")).getItems())
+                .containsExactly("a");
     }
 
     @Test
@@ -282,6 +339,12 @@ class MapperChoiceTest {
         return org.springframework.http.converter.json.Jackson2ObjectMapperBuilder.json()
                 .failOnUnknownProperties(true)
                 .build();
+    }
+
+    private static ObjectMapper lenientSnake() {
+        return new ObjectMapper()
+                .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
     private static ObjectMapper withModule() {
