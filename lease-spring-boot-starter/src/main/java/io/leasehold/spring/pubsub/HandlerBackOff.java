@@ -169,7 +169,7 @@ final class HandlerBackOff {
         BasicAcknowledgeablePubsubMessage leastTried = leastTried();
         if (attemptOf(leastTried) == 0 || !expectsOffer()) {
             nackAll();
-        } else if (attemptOf(leastTried) < OWN_ATTEMPTS || (isFull() && !failsBeyondPrefetch())) {
+        } else if (attemptOf(leastTried) < OWN_ATTEMPTS || isLateRetryDue() || (isFull() && !failsBeyondPrefetch())) {
             // Once only last attempts are left, one message gives up all of its own, and frees its place for good.
             BasicAcknowledgeablePubsubMessage next = attemptOf(leastTried) > OWN_ATTEMPTS
                     ? Collections.max(held, Comparator.comparingInt(HandlerBackOff::attemptOf))
@@ -180,6 +180,13 @@ final class HandlerBackOff {
         if (!held.isEmpty()) {
             retryAfter(pauseNs);
         }
+    }
+
+    /** Too few messages never move the lease. To notice a recovery, one of them uses its fourth attempt after each ttl. */
+    private boolean isLateRetryDue() {
+        long retried =
+                held.stream().filter(each -> attemptOf(each) > OWN_ATTEMPTS).count();
+        return failing.size() < OUTAGE && retried < Math.min(held.size(), (runtime.nowNs() - sinceNs) / ttlNs);
     }
 
     private long longestPauseNs() {

@@ -46,6 +46,7 @@ class FailingHandlerTest {
     private final List<Sent> sent = new ArrayList<>();
     private Runnable duringGoodMessage = () -> {};
     private boolean deadLetterPolicy;
+    private boolean recovered;
 
     @AutoClose
     @SuppressWarnings("NullAway.Init")
@@ -119,6 +120,23 @@ class FailingHandlerTest {
         } else {
             assertUndisturbed();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 20, 35", "3, 20, 35", "2, 50, 65", "4, 80, 95", "2, 150, 320"})
+    @Tag("slow")
+    void aFewMessagesAreRetriedAfterAnOutageAndKeepTheirLastAttempt(int count, int outage, int handledBy) {
+        deadLetterPolicy = true;
+        start();
+        sendBad(count);
+        runFor(outage);
+        assertThat(sent).allMatch(message -> message.attempts < 5);
+
+        recovered = true;
+        runFor(handledBy - outage);
+
+        assertThat(sent).allMatch(message -> message.replies.contains("ack"));
+        assertUndisturbed();
     }
 
     /** Only a nack makes room for another message. The fifth delivery is the last before the dead-letter topic. */
@@ -384,7 +402,7 @@ class FailingHandlerTest {
     }
 
     private void handle(int number) {
-        if (number < 0) {
+        if (number < 0 && !recovered) {
             throw new IllegalStateException("The database is away");
         }
         duringGoodMessage.run();
