@@ -273,12 +273,14 @@ public final class Partitions implements AutoCloseable {
      *   <li>With the same objects, such as {@code this}, the call repeats the running one, and skips the partition.
      *   <li>With other objects, the call waits for its turn.
      *   <li>With an equal number, string or other {@link Comparable} value, it waits too. Up to 32 such calls that begin within a
-     *       second all run. A further one skips the partition if an equal call is still waiting there, which is logged once.
+     *       second all run, if each takes less than a second. Otherwise only one keeps waiting, and the others skip the
+     *       partition, which is logged once.
      *   <li>With another implementation of a functional interface, it is a different action, and runs at once.
      * </ul>
      *
      * <p>A wait fails with an {@link IllegalStateException} if it exceeds {@code lease.stuck-after}, or if the thread is
-     * interrupted. In a Spring transaction, the limit is one second.
+     * interrupted. In a Spring transaction, the limit is one second. A call that waits for an equal one skips the partition
+     * instead of failing.
      *
      * @param action the action; it is skipped for a partition whose work has to stop
      */

@@ -140,7 +140,9 @@ class ForEachOverlapTest {
         "ENUM, 8, 0, 8",
         "NUMBER, 40, 0, 32",
         "TEXT, 8, 1000, 2",
-        "TEXT, 8, 250, 4"
+        "TEXT, 8, 250, 2",
+        "NUMBER, 8, 100, 8",
+        "NUMBER, 20, 100, 2"
     })
     void equalCallsAllRunIfTheyHaveAnArgumentAndNeverPileUp(Form form, int count, int rateMs, int runs)
             throws Exception {
@@ -152,7 +154,9 @@ class ForEachOverlapTest {
             callers.add(inBackground(() -> call(form, 7, "a")));
         }
 
-        assertThat(callers).filteredOn(caller -> !caller.result.isDone()).hasSize(runs);
+        await().untilAsserted(() -> assertThat(callers)
+                .filteredOn(caller -> !caller.result.isDone())
+                .hasSize(runs));
         assertThat(calls)
                 .as("a healthy partition isn't delayed")
                 .filteredOn("p1"::equals)
@@ -214,6 +218,17 @@ class ForEachOverlapTest {
 
         assertThatThrownBy(second.result::get).hasMessageContaining("has stopped waiting");
         assertThat(calls).contains("b1", "b7").doesNotContain("b0");
+    }
+
+    @Test
+    void aWaitForAnEqualCallEndsWithASkip() throws Exception {
+        sendInBackground("a");
+        Caller second = sendInBackground("a");
+
+        partitions.reportStuckAfter(Duration.ofMillis(1));
+
+        second.result.get();
+        assertThat(calls).containsOnlyOnce("a0", "a7");
     }
 
     @Test

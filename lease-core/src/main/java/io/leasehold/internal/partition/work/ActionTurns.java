@@ -64,14 +64,18 @@ final class ActionTurns {
         if (equal.size() < LONGEST_BURST && own.calledNs - equal.get(0).calledNs < BURST_NS) {
             return queue.add(own);
         }
+        warnOfSkip();
+        return false;
+    }
+
+    private synchronized void warnOfSkip() {
         if (!warned) {
             warned = true;
             PartitionContext.LOG.warn(
-                    "{}: forEach skips a partition, because an equal action is already waiting for it. If that is"
+                    "{}: forEach skips a partition, because an equal action is running or waiting there. If that is"
                             + " intended, pass a name to forEach",
                     context.name());
         }
-        return false;
     }
 
     boolean isBusyWith(ActionId action) {
@@ -88,8 +92,19 @@ final class ActionTurns {
         return first(own.action).filter(turn -> turn.thread.equals(own.thread)).isPresent();
     }
 
+    private long equalTurnsBefore(Turn own) {
+        return queue.stream()
+                .takeWhile(turn -> !turn.equals(own))
+                .filter(turn -> turn.action.equals(own.action))
+                .count();
+    }
+
+    /** Returns false if the call has to skip the partition. */
     private boolean await(Turn own) {
         long begunNs = context.nowNs();
+        boolean repeats = equalTurnsBefore(own) > 0;
+        Optional<Turn> running = first(own.action);
+        long runningSinceNs = begunNs;
         while (!isNext(own)) {
             if (ending.getAsBoolean()) {
                 return false;
@@ -97,11 +112,21 @@ final class ActionTurns {
             Duration limit = context.transactions() instanceof HeldConnections held && held.threadHoldsConnection()
                     ? HeldConnections.LONGEST_WAIT
                     : context.calls().limit();
-            if (own.thread.isInterrupted() || context.nowNs() - begunNs >= limit.toNanos()) {
+            boolean givesUp = own.thread.isInterrupted() || context.nowNs() - begunNs >= limit.toNanos();
+            if (givesUp && !repeats) {
                 throw new IllegalStateException(
                         context.name() + ": an action of forEach has stopped waiting for an earlier"
                                 + " one from the same lambda expression. Pass a name to forEach, call it outside a"
                                 + " transaction, or raise lease.stuck-after");
+            }
+            if (!running.equals(first(own.action))) {
+                running = first(own.action);
+                runningSinceNs = context.nowNs();
+            }
+            // Behind a slow action, one waiting call is enough. More would take the threads of the other partitions.
+            if (givesUp || (equalTurnsBefore(own) > 1 && context.nowNs() - runningSinceNs >= BURST_NS)) {
+                warnOfSkip();
+                return false;
             }
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(POLL_MS));
         }
