@@ -139,8 +139,10 @@ record JobRecord(
         return after(run, run.request != null && run.request.isExtra ? next : following, run.time, threw, now);
     }
 
+    /** A repeat that has rolled back doesn't record its request, which would count as served by the earlier commit. */
     JobRecord withFailure(Run run, Instant now) {
-        return after(run, next, completed, true, now);
+        boolean repeats = run.request != null && run.request.repeats;
+        return after(repeats ? new Run(run.time, null, run.thrown) : run, next, completed, true, now);
     }
 
     private JobRecord after(Run run, Instant due, @Nullable Instant done, boolean hasFailed, Instant now) {

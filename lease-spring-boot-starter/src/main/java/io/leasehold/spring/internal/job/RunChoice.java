@@ -20,7 +20,7 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
     /** A time that became due while the request was on its way is no sign of a mistake. */
     private static final Duration JUST_DUE = Duration.ofMinutes(1);
 
-    /** @throws IllegalArgumentException if the time is no scheduled one, and precedes a run that has failed or was missed */
+    /** @throws IllegalArgumentException if the time isn't on the schedule, and precedes a run that has failed or was missed */
     static RunChoice of(JobRecord record, Schedule schedule, @Nullable Instant asOf, Instant now) {
         Instant requested = Objects.requireNonNullElse(asOf, now);
         Instant until = requested.isAfter(now) ? now : requested;
@@ -28,9 +28,12 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
         if (open != null) {
             return new RunChoice(open, new Request(requested, false, false), passedOver(record, schedule, open));
         }
+        // A new record doesn't know the scheduled times before it, as after a move to another lease.
+        boolean isScheduled = schedule instanceof Schedule.Cron
+                && schedule.first(until.minusSeconds(1)).equals(until);
         boolean served = asOf != null && record.hasServed(asOf);
         Instant committed = record.committedFailure();
-        if (committed != null) {
+        if (committed != null && !(isScheduled && until.isAfter(committed))) {
             String remark = ". Its failed run for " + committed + " had committed its transaction";
             return served || committed.isAfter(until)
                     ? new RunChoice(until, null, remark + ". To repeat that run, post the current time")
@@ -41,9 +44,6 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
             return new RunChoice(until, null, "");
         }
         Instant later = record.next().isBefore(now.minus(JUST_DUE)) ? record.next() : record.failedTime();
-        // A new record doesn't know the scheduled times before it, as after a move to another lease.
-        boolean isScheduled = schedule instanceof Schedule.Cron
-                && schedule.first(until.minusSeconds(1)).equals(until);
         if (later != null && !isScheduled) {
             throw new IllegalArgumentException("The job has no completed run for " + later + ", which is after "
                     + requested + ". Give that time, or the current one. Check the time zone: Z stands for UTC");
@@ -62,7 +62,7 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
                 .toList();
         return times.isEmpty()
                 ? ""
-                : ". It passes over the failed or missed times " + times.subList(0, Math.min(times.size(), NAMED_TIMES))
+                : ". It skips the failed or missed times " + times.subList(0, Math.min(times.size(), NAMED_TIMES))
                         + (times.size() > NAMED_TIMES ? " and later ones" : "")
                         + ", which can't be made up for once this run has completed";
     }

@@ -287,6 +287,39 @@ class RequestedRunTest {
 
     @Test
     @Tag("slow")
+    void aLaterScheduledTimeDoesNotRepeatAFailedRunThatHasCommitted() {
+        cluster.inEachRun(() -> {
+            throw new IOException("The mail server is down");
+        });
+        Instance leader = cluster.lead("02 05:00", Cron.class);
+
+        for (String night : List.of("01 02:00", "02 02:00")) {
+            request(leader, night);
+            leader.runUntil("02 05:00");
+        }
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
+    }
+
+    @Test
+    @Tag("slow")
+    void aRepeatThatHasRolledBackCanBeRequestedAgain() {
+        cluster.inEachRun(() -> {
+            throw new IOException("The mail server is down");
+        });
+        Instance leader = cluster.lead("01 00:00", Cron.class).runUntil("01 05:00");
+        request(leader, "01 05:00");
+        failUntil(leader, "01 05:10");
+
+        assertThat(request(leader, "01 05:00").run()).isEqualTo(new JobRun(Outcome.STARTED, at("01 02:00")));
+        leader.runUntil("01 05:20");
+
+        assertThat(request(leader, "01 05:00").run().outcome()).isEqualTo(Outcome.ALREADY_COMPLETED);
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("01 02:00"));
+    }
+
+    @Test
+    @Tag("slow")
     void aTimeThatBecomesDueDuringARequestIsNoMistake() {
         Instance leader = cluster.lead("01 00:00", Cron.class);
         leader.scheduler().clock().skipTo(at("01 02:00:10"));
