@@ -23,13 +23,15 @@ import org.slf4j.LoggerFactory;
  * an instance with that configuration is working, and otherwise warns. It changes no record.
  *
  * @param defaultName the lease's name without {@code lease.leases}
+ * @param isTest whether to warn only, because Spring can keep the contexts of other tests running
  */
 record ChangeCheck(
         LeaseProperties properties,
         @Nullable String defaultName,
         StoreFactory leases,
         Supplier<StoreFactory> states,
-        StoreFactory files) {
+        StoreFactory files,
+        boolean isTest) {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeCheck.class);
     private static final String MANUAL = " See \"Changing the configuration\" in deployments.md.";
 
@@ -87,7 +89,7 @@ record ChangeCheck(
                 + " has written for the lease '" + settings.name() + "'.";
         String action = "If you have changed lease.state.store, lease.state.path, lease.jdbc.state-table or the lease's"
                 + " name, undo that, or stop all instances and move the state." + MANUAL;
-        if (isBehindLeader && (epoch == 0 || !state.isTransactional())) {
+        if (!isTest && isBehindLeader && (epoch == 0 || !state.isTransactional())) {
             throw new LeaseConfigurationException(
                     problem, action + " If you changed none of these, mount or restore the state.");
         } else if (epoch == 0 || isBehindLeader) {
@@ -113,7 +115,7 @@ record ChangeCheck(
     }
 
     /** @param isSameWork whether the former lease has this lease's name, and so covers the same work */
-    private static void report(String name, boolean isNew, boolean isSameWork, Callable<Optional<Former>> search) {
+    private void report(String name, boolean isNew, boolean isSameWork, Callable<Optional<Former>> search) {
         Former former;
         try {
             former = search.call().orElse(null);
@@ -132,7 +134,7 @@ record ChangeCheck(
             String action = remedy + " If the change is intended, stop all instances first, and wait for a ttl if one"
                     + " was killed. If the two instances do different work, "
                     + (isSameWork ? "give the newer lease another name." : "ignore this warning.") + MANUAL;
-            if (isNew && isSameWork) {
+            if (!isTest && isNew && isSameWork) {
                 throw new LeaseConfigurationException(problem, action);
             }
             LOG.warn("{} {}", problem, action);

@@ -25,6 +25,7 @@ final class ConfiguredStores implements LeaseStores {
     private final LeaseProperties properties;
     private final Map<String, StoreFactory> factories = new HashMap<>();
     private final boolean isChosen;
+    private final boolean isTest;
     private final StoreAdvice advice;
     private final @Nullable String defaultName;
     private final List<Check> changeChecks = new CopyOnWriteArrayList<>();
@@ -33,7 +34,12 @@ final class ConfiguredStores implements LeaseStores {
     private final Map<String, LeaseStore> checkedLeases = new ConcurrentHashMap<>();
 
     ConfiguredStores(
-            LeaseProperties properties, Environment environment, Stream<StoreFactory> factories, StoreAdvice advice) {
+            LeaseProperties properties,
+            Environment environment,
+            Stream<StoreFactory> factories,
+            StoreAdvice advice,
+            boolean isTest) {
+        this.isTest = isTest;
         this.properties = properties;
         this.advice = advice;
         this.defaultName = LeaseSpec.single(properties, environment).name();
@@ -79,7 +85,12 @@ final class ConfiguredStores implements LeaseStores {
 
     private ChangeCheck changeCheck() {
         return new ChangeCheck(
-                properties, defaultName, leaseFactory(), this::stateFactory, factory("lease.store", Store.FILE));
+                properties,
+                defaultName,
+                leaseFactory(),
+                this::stateFactory,
+                factory("lease.store", Store.FILE),
+                isTest);
     }
 
     /** Prefers a server's factory, which waits for the tables, limits the time of a check, and retries it. */

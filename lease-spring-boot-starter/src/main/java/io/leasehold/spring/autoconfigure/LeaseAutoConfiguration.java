@@ -12,6 +12,7 @@ import io.leasehold.spring.internal.container.LeaseFollowers;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -84,7 +85,11 @@ public final class LeaseAutoConfiguration {
                         LeaseSpec.single(properties, environment).name()),
                 beans);
         return new ConfiguredStores(
-                properties, environment, Stream.concat(Stream.of(files), factories.stream()), new StoreAdvice(beans));
+                properties,
+                environment,
+                Stream.concat(Stream.of(files), factories.stream()),
+                new StoreAdvice(beans),
+                TestDetection.isTest(beans));
     }
 
     @Bean(Leases.BEAN)

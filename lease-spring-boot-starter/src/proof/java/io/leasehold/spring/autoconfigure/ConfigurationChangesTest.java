@@ -176,6 +176,17 @@ class ConfigurationChangesTest {
         assertThat(log).contains("fail  configuration: ");
     }
 
+    /** Spring caches the contexts of earlier tests, and before Spring Boot 4 they keep their leases. */
+    @ParameterizedTest
+    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, move the state"})
+    void theContextOfATestStartsWithAWarning(String change, String text, CapturedOutput log) throws Exception {
+        lead("jdbc", "");
+        instances.markAsTests();
+
+        assertThat(instances.start("jdbc", change).isRunning()).isTrue();
+        await().untilAsserted(() -> assertThat(log).contains(text));
+    }
+
     private void verify(Change change, CapturedOutput log) throws Exception {
         var old = lead(change.store, change.before);
         String text = instances.resolve(change.text);

@@ -6,6 +6,7 @@ import io.leasehold.kubernetes.MockApiServer;
 import io.leasehold.mongodb.MongoReplicaSet;
 import io.leasehold.redis.RedisServer;
 import io.leasehold.s3.SeaweedServer;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.support.PatientStores;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.transaction.Database;
@@ -44,6 +45,11 @@ final class ConfiguredInstances implements AutoCloseable {
     /** Receives the exit code of {@code --lease.check}. The start then goes on. */
     void onExit(IntConsumer receiver) {
         exit = receiver;
+    }
+
+    /** Makes the later instances look like contexts of Spring's test framework. */
+    void markAsTests() {
+        clients.put(TestDetection.MARK, new Object());
     }
 
     String resolve(String text) {
