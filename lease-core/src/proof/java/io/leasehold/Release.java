@@ -37,6 +37,11 @@ public enum Release {
         return Stream.of(values()).filter(release -> release.compareTo(this) >= 0);
     }
 
+    /** The releases from this one on whose jars this run tests. In the gate, that is only the latest. */
+    public Stream<Release> andLaterInThisRun() {
+        return Requirements.allVersions() ? andLater() : Stream.of(latest());
+    }
+
     public Path coreJar() {
         return jar("lease-core.jar");
     }
@@ -46,6 +51,10 @@ public enum Release {
     }
 
     private Path jar(String name) {
+        // Otherwise the gate would pass only where an earlier run has left the jar.
+        if (this != latest() && !Requirements.allVersions()) {
+            throw new IllegalStateException("A test that needs the release " + commit + " must have the tag full");
+        }
         Path jar = Path.of("..", ".releases", commit, name).toAbsolutePath().normalize();
         Requirements.require(Files.isRegularFile(jar), jar + " is missing; run .ci/build-releases");
         return jar;

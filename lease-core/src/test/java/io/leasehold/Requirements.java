@@ -8,12 +8,16 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * What a test needs of the machine that it runs on. Where that is missing the test is skipped and says why; with {@code
  * -Dleasehold.require-all=true} it fails.
  */
 public final class Requirements {
+    public static final String NO_EMULATOR =
+            "Google's Pub/Sub emulator is not installed (package google-cloud-cli-pubsub-emulator)";
+
     private static final String REQUIRE_ALL = "leasehold.require-all";
 
     private Requirements() {}
@@ -35,6 +39,15 @@ public final class Requirements {
      * {@code leasehold.require-all}, because {@code .ci/run} can't install it. That script lists the skipped tests.
      */
     public static Path pubSubEmulator() throws IOException {
+        return findPubSubEmulator().orElseGet(() -> abort(NO_EMULATOR));
+    }
+
+    /** For {@code @EnabledIf}. Surefire reports no skipped test for a class that aborts in {@code @BeforeAll}. */
+    public static boolean hasPubSubEmulator() throws IOException {
+        return findPubSubEmulator().isPresent();
+    }
+
+    private static Optional<Path> findPubSubEmulator() throws IOException {
         for (String directory : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
             Path gcloud = Path.of(directory, "gcloud");
             if (!Files.exists(gcloud)) {
@@ -44,12 +57,12 @@ public final class Requirements {
             if (Files.isDirectory(lib)) {
                 try (DirectoryStream<Path> jars = Files.newDirectoryStream(lib, "*.jar")) {
                     for (Path jar : jars) {
-                        return jar.normalize();
+                        return Optional.of(jar.normalize());
                     }
                 }
             }
         }
-        return abort("Google's Pub/Sub emulator is not installed (package google-cloud-cli-pubsub-emulator)");
+        return Optional.empty();
     }
 
     /** Goes on where the requirement is met. */

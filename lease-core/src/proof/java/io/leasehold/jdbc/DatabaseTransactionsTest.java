@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Writes of the state in transactions of the application, on real databases. */
@@ -71,7 +71,7 @@ class DatabaseTransactionsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
     void whatATransactionWroteCountsFromItsCommitOn(TestDatabase database) throws Exception {
         StateStore states = states(database);
         StateSession session = states.open(1, "a", "lease");
@@ -119,7 +119,7 @@ class DatabaseTransactionsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
     void whetherATransactionWasCommittedIsAskedWhereNobodyKnows(TestDatabase database) throws Exception {
         StateStore states = states(database);
         StateSession session = states.open(1, "a", "lease");
@@ -143,7 +143,7 @@ class DatabaseTransactionsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
     void aSuccessorWaitsForATransactionThatHasLockedTheStateAndFindsWhatItWrote(TestDatabase database)
             throws Exception {
         StateStore states = states(database);
@@ -179,7 +179,7 @@ class DatabaseTransactionsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "MYSQL_9"})
+    @MethodSource("io.leasehold.jdbc.TestDatabase#serversInThisRun")
     void fencesThatOverlapForEverKeepNoCheckpointFromBeingWritten(TestDatabase database) throws Exception {
         StateSession session = states(database).open(1, "a", "lease");
         AtomicBoolean over = new AtomicBoolean();
@@ -260,7 +260,7 @@ class DatabaseTransactionsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
     void aLeaderThatIsFrozenBetweenTheFenceAndItsCommitIsSucceededInTime(TestDatabase database) throws Exception {
         JdbcStores stores = new JdbcStores(database.pool(), TestDatabase.PATIENT);
         try (LeaseStore own = stores.lease(name);

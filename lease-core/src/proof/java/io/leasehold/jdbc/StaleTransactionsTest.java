@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Transactions that a replaced leader has left open. */
 @Tag("servers")
@@ -48,7 +48,7 @@ class StaleTransactionsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "MYSQL_9"})
+    @MethodSource("io.leasehold.jdbc.TestDatabase#serversInThisRun")
     void aTakeoverAbortsThemAndNoOtherTransaction(TestDatabase database) throws Exception {
         try (HikariDataSource pool = ordinaryUser(database);
                 Connection frozen = pool.getConnection();

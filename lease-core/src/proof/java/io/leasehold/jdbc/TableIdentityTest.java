@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Which connections can include the state in their transactions. */
 @Tag("servers")
@@ -70,10 +71,10 @@ class TableIdentityTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
     void onlyTheSameDatabaseIsRecognized(TestDatabase database) throws Exception {
         StateStore states = states(database, "lease_state");
-        for (TestDatabase other : TestDatabase.values()) {
+        for (TestDatabase other : TestDatabase.inThisRun()) {
             try (Connection transaction = other.begin()) {
                 assertThat(states.isReachedBy(transaction)).as("%s", other).isEqualTo(other == database);
             }
@@ -81,7 +82,7 @@ class TableIdentityTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
     void aTableOfTheSameNameInAnotherSchemaIsAnotherTable(TestDatabase database) throws Exception {
         database.execute("create schema " + schema);
         database.execute(database.statements(schema + ".lease", schema + ".lease_state"));

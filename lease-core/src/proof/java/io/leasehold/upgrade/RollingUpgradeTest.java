@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -44,7 +43,8 @@ class RollingUpgradeTest {
     }
 
     static Stream<Arguments> releasesAndStores() {
-        return Stream.of(Release.values())
+        return Release.FORMAT_1
+                .andLaterInThisRun()
                 .flatMap(release -> Storages.of(release).stream().map(store -> Arguments.of(release, store)));
     }
 
@@ -64,7 +64,11 @@ class RollingUpgradeTest {
     }
 
     static Stream<Release> releasesWithRecords() {
-        return Release.RECORDS.andLater();
+        return Release.RECORDS.andLaterInThisRun();
+    }
+
+    static Stream<Release> releasesWithTypedCheckpoints() {
+        return Release.TYPED_CHECKPOINTS.andLaterInThisRun();
     }
 
     /** The databases share their code for partitions, so PostgreSQL stands for all. */
@@ -117,7 +121,7 @@ class RollingUpgradeTest {
     }
 
     @ParameterizedTest
-    @EnumSource(from = "TYPED_CHECKPOINTS")
+    @MethodSource("releasesWithTypedCheckpoints")
     void typedCheckpointsAreReadBothWays(Release release) throws Exception {
         ReleaseProcess old = install(release, "file");
         ReleaseProcess current = connect(null);
@@ -176,6 +180,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("full")
     void format1IsLockedOutOfRedisAfterTheFirstHandOver() throws Exception {
         ReleaseProcess old = install(Release.FORMAT_1, "redis");
         ReleaseProcess current = connect(null);
@@ -213,6 +218,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("full")
     void format1HandsOverAtOnceInKubernetes() throws Exception {
         ReleaseProcess old = install(Release.FORMAT_1, "kubernetes");
         old.ask("start", HOUR);
@@ -243,6 +249,7 @@ class RollingUpgradeTest {
 
     /** A claim in format 1 leaves the previous leader in the column that crash detection reads. */
     @Test
+    @Tag("full")
     void anOldLeaderIsNotMistakenForTheProcessOfItsPredecessor() throws Exception {
         ReleaseProcess old = install(Release.FORMAT_1, "h2");
         ReleaseProcess current = connect(null);
@@ -289,6 +296,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("full")
     void aLiveOldLeaderKeepsAMixedDirectory() throws Exception {
         ReleaseProcess first = install(Release.FORMAT_1, "file");
         ReleaseProcess second = connect(Release.FORMAT_2);
@@ -305,6 +313,7 @@ class RollingUpgradeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"file", "postgresql", "redis"})
+    @Tag("full")
     void partitionsMoveBothWaysWhileRecordsArePostponed(String store) throws Exception {
         movePartitionsBothWays(install(Release.FORMAT_2, store), "share-without-records");
     }

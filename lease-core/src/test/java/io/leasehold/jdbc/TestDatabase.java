@@ -2,6 +2,7 @@ package io.leasehold.jdbc;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.leasehold.Requirements;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -10,9 +11,11 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** One server for all tests of a process, with the tables that the library's script makes. */
 enum TestDatabase {
@@ -29,6 +32,17 @@ enum TestDatabase {
 
     private static final String H2_LOCKS = ";DEFAULT_LOCK_TIMEOUT=15000";
     private static final int POOL = 24;
+
+    /** The gate leaves the second version of MySQL to the full run. */
+    static List<TestDatabase> inThisRun() {
+        return Stream.of(values())
+                .filter(each -> each != MYSQL_9 || Requirements.allVersions())
+                .toList();
+    }
+
+    static Stream<TestDatabase> serversInThisRun() {
+        return inThisRun().stream().filter(each -> each != H2_MEMORY && each != H2_FILE);
+    }
 
     /** The address that a driver connects to. */
     String url() {

@@ -25,10 +25,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javassist.CtClass;
 import javassist.NotFoundException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.StringUtils;
 
@@ -37,13 +38,18 @@ class ApiCompatibilityTest {
     @TempDir
     Path directory;
 
+    static Stream<Release> releases() {
+        return Release.FORMAT_2.andLaterInThisRun();
+    }
+
     @ParameterizedTest
-    @EnumSource(names = "FORMAT_1", mode = EnumSource.Mode.EXCLUDE)
+    @MethodSource("releases")
     void theApiOfAReleaseIsIntact(Release release) throws Exception {
         assertThat(incompatibilities(release, Build.current())).isEmpty();
     }
 
     @Test
+    @Tag("full")
     void theApiOfTheFirstReleaseIsIntactExceptForTheListedChanges() throws Exception {
         List<String> listed = new ClassPathResource("29346d7/incompatible.txt")
                 .getContentAsString(StandardCharsets.UTF_8)
@@ -55,6 +61,7 @@ class ApiCompatibilityTest {
     }
 
     @Test
+    @Tag("full")
     void aRemovalIsDetectedInBothModulesButNotInInternalPackages() throws Exception {
         Build broken = Build.current().renaming("isForeignChange", "LeadershipLost", "postponeRecords", "BoundedCall");
 

@@ -34,7 +34,7 @@ class JobRecordsTest {
     }
 
     static Stream<Release> releases() {
-        return Release.RECORDS.andLater();
+        return Release.RECORDS.andLaterInThisRun();
     }
 
     /** Only a clock that is behind could repeat the job without {@code catchUp}. */

@@ -41,7 +41,7 @@ class PausesTest {
     }
 
     static Stream<Release> releases() {
-        return Release.PAUSES.andLater();
+        return Release.PAUSES.andLaterInThisRun();
     }
 
     @Test

@@ -8,11 +8,13 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** No property, meter, tag, route or auto-configuration of a release disappears. */
 class PublicNamesTest {
@@ -27,13 +29,18 @@ class PublicNamesTest {
         current = PublicNames.of(Build.current(), directory);
     }
 
+    static Stream<Release> releases() {
+        return Release.FORMAT_2.andLaterInThisRun();
+    }
+
     @ParameterizedTest
-    @EnumSource(names = "FORMAT_1", mode = EnumSource.Mode.EXCLUDE)
+    @MethodSource("releases")
     void theNamesOfAReleaseRemain(Release release) throws Exception {
         assertThat(missing(namesOf(release), current)).isEmpty();
     }
 
     @Test
+    @Tag("full")
     void theNamesOfTheFirstReleaseRemainExceptForTwoAutoConfigurations() throws Exception {
         assertThat(missing(namesOf(Release.FORMAT_1), current))
                 .containsExactly(
@@ -42,6 +49,7 @@ class PublicNamesTest {
     }
 
     @Test
+    @Tag("full")
     void aRemovalOfEachKindIsDetected() throws Exception {
         Build broken = Build.current()
                 .renaming(
@@ -73,6 +81,7 @@ class PublicNamesTest {
     }
 
     @Test
+    @Tag("full")
     void theMetersOfRunningWorkAreCompared() throws Exception {
         assertThat(String.join("\n", namesOf(Release.TYPED_CHECKPOINTS)))
                 .contains("meter lease.stream.event TIMER", "meter lease.calls.hanging ", "meter lease.job.running ");

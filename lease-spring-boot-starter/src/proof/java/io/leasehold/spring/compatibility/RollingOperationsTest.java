@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import org.springframework.util.StringUtils;
 
 /** An operator pauses and runs work, and the lease then passes to a running instance of an earlier release, and back. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("full")
 class RollingOperationsTest {
 
     @TempDir

@@ -3,6 +3,7 @@ package io.leasehold.spring.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Requirements;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.PubSubEmulator;
@@ -12,11 +13,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.springframework.boot.test.system.CapturedOutput;
 
 /** Skipped where Google's emulator isn't installed. {@link PubSubTest} and {@link PubSubGiveBackTest} run everywhere. */
 @NullMarked
 @Tag("full")
+@EnabledIf(value = "io.leasehold.Requirements#hasPubSubEmulator", disabledReason = Requirements.NO_EMULATOR)
 class PubSubEmulatorTest extends ListenerContract {
     private static final PubSubTechnology PUB_SUB = new PubSubTechnology();
 

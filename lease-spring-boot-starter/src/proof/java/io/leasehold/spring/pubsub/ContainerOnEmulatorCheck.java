@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import io.leasehold.Requirements;
 import io.leasehold.spring.support.EmulatorTechnology;
 import io.leasehold.spring.support.ListenerContract;
 import java.util.List;
@@ -11,15 +12,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
 
 /** The listener contract on Google's emulator. Skipped where that isn't installed. */
-@Tag("full")
 @NullMarked
+@EnabledIf(value = "io.leasehold.Requirements#hasPubSubEmulator", disabledReason = Requirements.NO_EMULATOR)
 class ContainerOnEmulatorCheck extends ListenerContract {
     private static final Emulated PUB_SUB = new Emulated();
 

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -14,7 +15,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Leaders that are killed, and frozen past their ttl, while they write rows and checkpoints in one transaction. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
 class KilledLeadersTest {
     private static final boolean SOAK = Boolean.getBoolean("leasehold.soak");
     private static final int ROUNDS = Integer.getInteger("leasehold.killed-leaders.rounds", SOAK ? 4 : 1);
@@ -23,8 +23,14 @@ class KilledLeadersTest {
     @TempDir
     Path directory;
 
+    @Test
+    void nothingIsLostAndNothingStoredTwiceOnPostgres() throws Exception {
+        nothingIsLostAndNothingStoredTwice(Database.POSTGRESQL);
+    }
+
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = "POSTGRESQL", mode = EnumSource.Mode.EXCLUDE)
+    @Tag("full")
     void nothingIsLostAndNothingStoredTwice(Database database) throws Exception {
         String name = "killed-" + database.name().toLowerCase(Locale.ROOT);
         try (StoringProcesses run =
