@@ -48,8 +48,8 @@ class RollingUpgradeTest {
                 .flatMap(release -> Storages.of(release).stream().map(store -> Arguments.of(release, store)));
     }
 
-    static List<String> storesOfTheLatestRelease() {
-        return Storages.of(Release.latest());
+    static Stream<String> serversOfTheLatestRelease() {
+        return Storages.of(Release.latest()).stream().filter(store -> !store.equals("file"));
     }
 
     static Stream<Arguments> olderReleasesAndStores() {
@@ -142,8 +142,14 @@ class RollingUpgradeTest {
         assertThat(old.ask("row")).isEqualTo("2026-01-02T03:04:05.123Z 2026-01-02 in/a in/b");
     }
 
+    @Test
+    void aFrozenLeaderOfTheLatestReleaseIsFencedOnFiles() throws Exception {
+        freezeAndReplace(Release.latest(), "file");
+    }
+
     @ParameterizedTest
-    @MethodSource("storesOfTheLatestRelease")
+    @MethodSource("serversOfTheLatestRelease")
+    @Tag("full")
     void aFrozenLeaderOfTheLatestReleaseIsFenced(String store) throws Exception {
         freezeAndReplace(Release.latest(), store);
     }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,6 +28,9 @@ import org.springframework.web.client.RestClient;
 final class PubSubProcesses implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
+    /** Without this jar from the starter's build, the emulator keeps sending messages to closed connections. */
+    private static final Path GRPC = Path.of("../lease-spring-boot-starter/target/pubsub-emulator/grpc-api.jar");
+
     private final Path directory;
     private final Map<String, Process> processes = new HashMap<>();
     private final int emulatorPort = Ports.reserve();
@@ -41,14 +45,22 @@ final class PubSubProcesses implements AutoCloseable {
 
     /** Skips the test if the emulator isn't installed. */
     void startEmulator() throws IOException {
-        start("emulator", java(Requirements.pubSubEmulator(), "--host=127.0.0.1", "--port=" + emulatorPort));
+        start(
+                "emulator",
+                java(
+                        "-cp",
+                        GRPC.toRealPath() + File.pathSeparator + Requirements.pubSubEmulator(),
+                        "com.google.cloud.pubsub.testing.v1.Main",
+                        "--host=127.0.0.1",
+                        "--port=" + emulatorPort));
         awaitLog("emulator", "Server started");
         send(HttpMethod.PUT, "topics/orders", "{}");
         send(HttpMethod.PUT, "subscriptions/orders", "{\"topic\": \"projects/demo/topics/orders\"}");
     }
 
     Process startInstance(String name, int port, Path jar, String... arguments) throws IOException {
-        List<String> command = java(jar, arguments);
+        List<String> command = java("-jar", jar.toString());
+        command.addAll(List.of(arguments));
         command.addAll(List.of(
                 "--spring.cloud.gcp.pubsub.emulator-host=127.0.0.1:" + emulatorPort,
                 "--server.address=127.0.0.1",
@@ -114,12 +126,9 @@ final class PubSubProcesses implements AutoCloseable {
                 .toBodilessEntity();
     }
 
-    private static List<String> java(Path jar, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-jar",
-                jar.toString()));
+    private static List<String> java(String... arguments) {
+        List<String> command = new ArrayList<>(
+                List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1"));
         command.addAll(List.of(arguments));
         return command;
     }

@@ -6,11 +6,13 @@ import io.leasehold.faults.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The README's steps for the role {@code pubsub}, with the built jar. Skipped where Google's emulator isn't installed. */
 @NullMarked
+@Tag("full")
 class PubSubRoleIT {
     @Test
     void onlyTheLeaderReceivesAndTheStandbyTakesOver(@TempDir Path directory) throws IOException {
