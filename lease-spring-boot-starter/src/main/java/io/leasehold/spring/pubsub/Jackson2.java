@@ -61,10 +61,7 @@ final class Jackson2 {
      */
     static <T> ThrowingFunction<byte[], T> reader(Object bean, Class<T> type, boolean strict, boolean annotated) {
         ObjectMapper own = (ObjectMapper) bean;
-        // Spring's builder turns this feature and the strictness off, so its mappers are strict only on request.
-        boolean lenient = !strict
-                && own.isEnabled(MapperFeature.DEFAULT_VIEW_INCLUSION)
-                && own.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        boolean lenient = !strict && isStrictByDefault(own);
         ThrowingFunction<byte[], T> reader =
                 orIfUnsupported(readerOf(own, type, lenient), () -> readerOf(withModules(own), type, lenient));
         // Jackson 3 needs no modules. It is strict here, because it doesn't know how the bean finds a type's fields.
@@ -78,10 +75,17 @@ final class Jackson2 {
                                 ::readValue);
     }
 
-    /** Reads only what the bean itself reads. Even a lenient bean refuses a message in another naming strategy. */
-    static <T> ThrowingFunction<byte[], T> unextendedReader(Object bean, Class<T> type) {
+    /** Adds no modules. Even with a lenient bean, it refuses a message in another naming strategy. */
+    static <T> ThrowingFunction<byte[], T> readerWithoutFallbacks(Object bean, Class<T> type, boolean strict) {
         ObjectMapper own = (ObjectMapper) bean;
-        return readerOf(own, type, !own.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+        boolean lenient = !own.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        return readerOf(own, type, lenient || (!strict && isStrictByDefault(own)));
+    }
+
+    /** Spring's builder turns both features off, so its mappers are strict only on request. */
+    private static boolean isStrictByDefault(ObjectMapper mapper) {
+        return mapper.isEnabled(MapperFeature.DEFAULT_VIEW_INCLUSION)
+                && mapper.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
     private static <T> ThrowingFunction<byte[], T> orIfUnsupported(

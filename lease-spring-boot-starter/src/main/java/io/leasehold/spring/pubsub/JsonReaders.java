@@ -1,5 +1,6 @@
 package io.leasehold.spring.pubsub;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.value.JsonMismatch;
 import io.leasehold.store.LeaseConfigurationException;
@@ -67,7 +68,8 @@ final class JsonReaders {
             return ofDefaultMapper(type);
         }
         if (!usesOlder && !for3 && older.size() == 1) {
-            return withEither(mappers.get(0), older.get(0), type, beans);
+            return withEither(
+                    mappers.get(0), older.get(0), type, annotations.contains(JsonIgnoreProperties.class), beans);
         }
         LOG.info(
                 "The bean '{}' of Jackson {} reads Pub/Sub messages as {}",
@@ -103,13 +105,16 @@ final class JsonReaders {
 
     /**
      * A type that is written with Jackson 2 may depend on the settings of that version's bean, and Jackson 3 would misread it
-     * without an error. That bean therefore comes first, unless it lacks the application's naming strategy.
+     * without an error. That bean therefore comes first.
+     *
+     * @param ignoresFields whether the type can keep that bean from noticing another naming strategy
      */
     private static <T> ThrowingFunction<byte[], T> withEither(
-            ObjectMapper newer, Object older, Class<T> type, ListableBeanFactory beans) {
+            ObjectMapper newer, Object older, Class<T> type, boolean ignoresFields, ListableBeanFactory beans) {
         ObjectReader reader = newer.readerFor(type);
         boolean olderHasNaming = Jackson2.hasNamingStrategy(older);
-        boolean newerFirst = !olderHasNaming && reader.getConfig().getPropertyNamingStrategy() != null;
+        boolean onlyNewerHasNaming = !olderHasNaming && reader.getConfig().getPropertyNamingStrategy() != null;
+        boolean newerFirst = onlyNewerHasNaming && ignoresFields;
         LOG.info(
                 "The bean '{}' of Jackson {} reads Pub/Sub messages as {}, and '{}' reads those that it refuses",
                 nameOf(newerFirst ? newer : older, beans),
@@ -118,12 +123,12 @@ final class JsonReaders {
                 nameOf(newerFirst ? older : newer, beans));
         boolean strict = isStrict(beans) || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         ThrowingFunction<byte[], T> either = orElse(
-                olderHasNaming || newerFirst ? OtherNaming.refusedBy(reader) : reader::readValue,
+                olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(reader) : reader::readValue,
                 Jackson2.reader(older, type, strict, false));
         if (newerFirst) {
             return either;
         }
-        ThrowingFunction<byte[], T> own = Jackson2.unextendedReader(older, type);
+        ThrowingFunction<byte[], T> own = Jackson2.readerWithoutFallbacks(older, type, strict || onlyNewerHasNaming);
         return json -> {
             try {
                 return own.apply(json);

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -199,9 +200,16 @@ class MapperChoiceTest {
         }
     }
 
-    @Test
-    void aTypeThatJackson2WritesIsReadByItsBeanFirst(CapturedOutput log) {
-        Basket basket = (Basket) read(List.of(new ObjectMapper(), new JsonMapper()), Basket.class, "{'items':['a']}");
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {"false; {'items':['a']}", "false; {'items':['a'],'new':1}", "true; {'items':['a']}"})
+    void aTypeThatJackson2WritesIsReadByItsBeanFirst(boolean snake, String json, CapturedOutput log) {
+        JsonMapper newer = JsonMapper.builder()
+                .propertyNamingStrategy(snake ? new SnakeCaseStrategy() : null)
+                .build();
+
+        Basket basket = (Basket) read(List.of(new ObjectMapper(), newer), Basket.class, json);
 
         assertThat(basket.getItems()).containsExactly("a");
         assertThat(log).contains("The bean 'bean0' of Jackson 2 reads", "'bean1' reads those that it refuses");
