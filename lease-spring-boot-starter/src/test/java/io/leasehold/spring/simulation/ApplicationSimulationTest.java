@@ -13,8 +13,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every pair of choices, on H2. The gate covers each choice, but not each pair. */
+/** Every pair of choices, on H2. */
 @Tag("search")
+@Tag("full")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux shows whether all threads are asleep")
 class ApplicationSimulationTest {
     private static final List<Platform> PLATFORMS =
@@ -26,7 +27,6 @@ class ApplicationSimulationTest {
 
     @ParameterizedTest
     @MethodSource("scenarios")
-    @Tag("full")
     void thePromisesHold(Scenario scenario) {
         Simulation.check(scenario);
     }
