@@ -16,7 +16,9 @@ public enum Release {
     /** The first with typed checkpoints and the Pub/Sub container. It writes format 2. */
     TYPED_CHECKPOINTS("5424208"),
     /** The first with pauses and requested runs. It writes format 2. */
-    PAUSES("e2324a7");
+    PAUSES("e2324a7"),
+    /** The first that refuses a change of configuration that would split a lease. It writes format 2. */
+    CHANGE_CHECKS("0ef3d90");
 
     private final String commit;
 
