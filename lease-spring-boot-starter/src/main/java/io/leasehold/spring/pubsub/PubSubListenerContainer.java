@@ -106,7 +106,11 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
         listener().unsubscribe();
     }
 
-    /** Like {@link #stop()}. The callback runs once the running messages have finished and their acknowledgements are sent. */
+    /**
+     * Like {@link #stop()}. The callback runs once the running messages have finished, and Google's client has stopped or has had five
+     * seconds to do so. In rare cases, the client stops before it has sent its last acknowledgements. Pub/Sub can then deliver those
+     * messages again.
+     */
     @Override
     public void stop(Runnable callback) {
         listener().unsubscribe(callback);

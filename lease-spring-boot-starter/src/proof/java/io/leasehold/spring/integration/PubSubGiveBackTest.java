@@ -11,6 +11,7 @@ import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.Replica;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -27,7 +28,10 @@ import org.springframework.context.Lifecycle;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.util.StringUtils;
 
-/** Which fetched messages a stop gives back, with the real client against {@link PubSubServer}. */
+/**
+ * Which fetched messages a stop gives back, with the real client against {@link PubSubServer}. The client can report its stop before
+ * it has sent its last replies, so these arrive late after a step-down, and possibly never after a shutdown.
+ */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
 class PubSubGiveBackTest {
@@ -54,16 +58,16 @@ class PubSubGiveBackTest {
         "RECIPE, false"
     })
     void underADeadLetterPolicyOnlyAFirstDeliveryIsGivenBack(PubSubSetUp setUp, boolean shutdown) {
-        giveBackOnce(setUp);
+        List<String> rest = giveBackOnce(setUp);
         try (MessagingInstance second = receiveTheRest(setUp)) {
             if (shutdown) {
                 second.closeAfterTheRunningMessages();
             } else {
                 stepDown(second);
+                await().until(() -> server.acknowledged().size() == BACKLOG);
             }
 
-            assertThat(second.work().stored).hasSize(BACKLOG - THREADS);
-            assertThat(server.acknowledged()).hasSize(BACKLOG);
+            assertThat(second.work().stored).containsExactlyInAnyOrderElementsOf(rest);
             assertThat(server.mostAttempts()).isEqualTo(2);
         }
     }
@@ -79,7 +83,7 @@ class PubSubGiveBackTest {
             stepDown(second);
 
             assertThat(second.work().stored).hasSizeBetween(THREADS + 1, 4 * THREADS);
-            assertThat(server.acknowledged()).hasSize(BACKLOG - server.waiting());
+            await().until(() -> server.waiting() + server.acknowledged().size() == BACKLOG);
             assertThat(output).containsOnlyOnce(PREFETCH + " is 200").contains("within 20 s");
         }
     }
@@ -213,21 +217,24 @@ class PubSubGiveBackTest {
             handler.received.join().ack().join();
 
             await().until(other::isHeld);
-            assertThat(server.acknowledged()).hasSize(1);
+            await().until(() -> server.acknowledged().size() == 1);
         }
     }
 
-    private void giveBackOnce(PubSubSetUp setUp, String... properties) {
+    /** Returns the messages that were given back. It steps down, because a shutdown could cut off the last nacks. */
+    private List<String> giveBackOnce(PubSubSetUp setUp, String... properties) {
         server.showAttempts();
-        server.publish(BACKLOG);
+        List<String> rest = new ArrayList<>(server.publish(BACKLOG));
         try (MessagingInstance first = setUp.start(server, store, properties)) {
             await().until(() -> first.work().begun.get() == THREADS && server.received() == BACKLOG);
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(first.replica()::close);
+            first.replica().lease().rest(Duration.ofDays(1));
             await().until(() -> server.openStreams() == 0);
             first.work().proceed();
-            closed.join();
+            await().until(() -> server.waiting() == BACKLOG - THREADS
+                    && server.acknowledged().size() == THREADS);
+            rest.removeAll(first.work().stored);
         }
-        assertThat(server.waiting()).isEqualTo(BACKLOG - THREADS);
+        return rest;
     }
 
     private MessagingInstance receiveTheRest(PubSubSetUp setUp, String... properties) {
