@@ -96,6 +96,10 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
         GETTERS.forEach((name, getter) -> reflection.registerTypeIfPresent(
                 loader, name, type -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE)));
         reflection.registerTypeIfPresent(loader, "io.lettuce.core.RedisClient", type -> type.withField("redisURI"));
+        reflection.registerTypeIfPresent(
+                loader,
+                "com.google.cloud.pubsub.v1.Subscriber",
+                type -> type.withField("streamingSubscriberConnections"));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));
         registerFields(reflection, LeaseProperties.Named.class);
     }

@@ -98,7 +98,7 @@ final class PubSubEndpoint extends InboundEndpoint {
     String warning(boolean isBinding) {
         return seesSubscriber
                 ? null
-                : "Leasehold can't detect a failure of its subscription. Make the adapter's HealthTrackerRegistry the only bean of that type";
+                : "Leasehold can't detect a failure of its subscription, or close several streams at once. Make the adapter's HealthTrackerRegistry the only bean of that type";
     }
 
     @Override

@@ -39,10 +39,14 @@ enum PubSubSetUp {
     }
 
     MessagingInstance start(PubSubServer server, LeaseStore store, String... more) {
+        return start(server, store, List.of(), more);
+    }
+
+    MessagingInstance start(PubSubServer server, LeaseStore store, List<Class<?>> moreBeans, String... more) {
         return MessagingInstance.onPubSub(
                 server.address(),
                 store,
-                beans,
+                Stream.concat(beans.stream(), moreBeans.stream()).toList(),
                 Stream.concat(Stream.of(properties), Stream.of(more)).toArray(String[]::new));
     }
 }

@@ -131,6 +131,14 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
         deliver();
     }
 
+    /** The other methods fill the first stream before they use the next. */
+    public synchronized void publishToEachStream() {
+        for (int i = 0; i < pulls.size(); i++) {
+            publish("stream-" + i);
+            Collections.rotate(pulls, 1);
+        }
+    }
+
     /** As a subscription with a dead-letter policy does. */
     public synchronized void showAttempts() {
         showsAttempts = true;

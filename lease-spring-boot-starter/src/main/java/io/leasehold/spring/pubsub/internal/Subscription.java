@@ -27,7 +27,7 @@ import org.springframework.context.ApplicationContext;
  * The rules for a streaming subscription that follows a lease. The listener container and Spring Integration's adapter share them.
  * Thread-safe.
  *
- * <p>A stop only closes the stream, and Google's client goes on delivering up to 1,000 prefetched messages. These are nacked. Under
+ * <p>A stop only closes the streams, and Google's client goes on delivering up to 1,000 prefetched messages. These are nacked. Under
  * a dead-letter policy, each nack uses up a delivery attempt, and there may be only five. A stop therefore nacks first deliveries,
  * and handles redelivered messages until its time runs out, unless the server can't be reached.
  */
@@ -61,6 +61,7 @@ public final class Subscription {
         this.runtime = LeaseRuntime.of(context);
         this.shutdownTimeout = ShutdownRenewals.phaseTimeout(context);
         this.probe = new SubscriptionProbe(runtime, factories);
+        SubscriberStreams.OF_CLIENT.warnIfUnavailable(listener, context.getEnvironment());
     }
 
     public void beforeStart() {
@@ -70,6 +71,7 @@ public final class Subscription {
 
     public void started(Subscriber started) {
         subscriber = started;
+        SubscriberStreams.OF_CLIENT.closeTogether(started, runtime);
         probe.setSubscription(started.getSubscriptionNameString());
     }
 
@@ -120,7 +122,8 @@ public final class Subscription {
             LOG.warn(
                     "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
                             + " hand-over or a pause can't finish within {} s lose a delivery attempt, and can be dead-lettered"
-                            + " unhandled. Lower that property to what the listener handles in a few seconds",
+                            + " unhandled. Lower that property to what the listener handles in a few seconds, divided by"
+                            + " parallel-pull-count. A subscription's own setting takes precedence",
                     listener,
                     PREFETCH,
                     subscriber == null ? "unknown" : limit,

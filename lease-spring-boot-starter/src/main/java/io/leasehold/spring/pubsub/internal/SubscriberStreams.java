@@ -1,0 +1,107 @@
+package io.leasehold.spring.pubsub.internal;
+
+import com.google.api.core.ApiService;
+import com.google.cloud.pubsub.v1.Subscriber;
+import com.google.cloud.spring.pubsub.core.PubSubConfiguration;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Closes all streams of a subscriber as soon as it begins to stop. Thread-safe.
+ *
+ * <p>Google's client closes them in turn, and waits for the messages of each. Meanwhile, the open streams would receive the nacked
+ * messages again and again, and use up their delivery attempts. The client has no public access to its streams.
+ */
+final class SubscriberStreams {
+    static final SubscriberStreams OF_CLIENT = new SubscriberStreams("streamingSubscriberConnections");
+
+    private static final Logger LOG = LoggerFactory.getLogger(SubscriberStreams.class);
+
+    private final @Nullable Field field;
+
+    SubscriberStreams(String fieldName) {
+        Field found = ReflectionUtils.findField(Subscriber.class, fieldName, List.class);
+        boolean usable = found != null
+                && ApiService.class.isAssignableFrom(
+                        ResolvableType.forField(found).getGeneric().toClass())
+                && found.trySetAccessible();
+        this.field = usable ? found : null;
+    }
+
+    void warnIfUnavailable(String listener, Environment environment) {
+        if (field == null && hasSeveral(environment)) {
+            LOG.warn(
+                    "Listener {} can't close several streams at once with this version of Google's client, and a"
+                            + " parallel-pull-count is above 1. A hand-over, a pause or a shutdown can then dead-letter"
+                            + " unhandled messages. Set that property to 1 for the listener's subscription",
+                    listener);
+        }
+    }
+
+    private static boolean hasSeveral(Environment environment) {
+        PubSubConfiguration settings =
+                Binder.get(environment).bindOrCreate("spring.cloud.gcp.pubsub", PubSubConfiguration.class);
+        settings.initialize("any-project");
+        return Stream.concat(
+                        Stream.of(settings.getSubscriber()),
+                        settings.getFullyQualifiedSubscriberProperties().values().stream())
+                .map(PubSubConfiguration.Subscriber::getParallelPullCount)
+                .anyMatch(count -> count != null && count > 1);
+    }
+
+    /** Listens to the subscriber's state, because adapters and applications stop it too. */
+    void closeTogether(Subscriber subscriber, LeaseRuntime runtime) {
+        // A test's mock of the subscriber has no list.
+        if (field != null && ReflectionUtils.getField(field, subscriber) instanceof List<?> live) {
+            Closer closer = new Closer(live, runtime);
+            subscriber.addListener(closer, Runnable::run);
+            if (subscriber.isRunning()) {
+                closer.remember();
+            }
+        }
+    }
+
+    private static final class Closer extends ApiService.Listener {
+        private final List<?> live;
+        private final LeaseRuntime runtime;
+        private final Set<ApiService> streams = ConcurrentHashMap.newKeySet();
+
+        Closer(List<?> live, LeaseRuntime runtime) {
+            this.live = live;
+            this.runtime = runtime;
+        }
+
+        /** The client locks the list while it opens the streams, and empties it when a stop begins. */
+        void remember() {
+            synchronized (live) {
+                live.forEach(stream -> streams.add((ApiService) stream));
+            }
+        }
+
+        @Override
+        public void running() {
+            remember();
+        }
+
+        @Override
+        public void stopping(ApiService.State from) {
+            remember();
+            if (streams.size() > 1) {
+                // Each call blocks until the stream's messages have finished. Without a thread, the client's own stop
+                // remains.
+                streams.forEach(stream -> runtime.tryRun(stream::stopAsync));
+            }
+        }
+    }
+}
