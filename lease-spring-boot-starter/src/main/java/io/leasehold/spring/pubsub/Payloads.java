@@ -15,8 +15,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 
-/** Converts messages to the type that a handler takes. */
-record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter) {
+/**
+ * Converts messages to the type that a handler takes.
+ *
+ * @param type describes a failure; null if the application's function reads the messages
+ */
+record Payloads<T>(@Nullable Class<T> type, Function<PubsubMessage, ? extends @Nullable T> converter) {
     /** All that the default converter supports. */
     private static final Set<Class<?>> SIMPLE = Set.of(String.class, byte[].class, ByteString.class, ByteBuffer.class);
 
@@ -31,6 +35,10 @@ record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter
         return converter.getClass() == SimplePubSubMessageConverter.class && !SIMPLE.contains(type)
                 ? json(type, beans)
                 : new Payloads<>(type, message -> converter.fromPubSubMessage(message, type));
+    }
+
+    static <T> Payloads<T> readBy(Function<PubsubMessage, ? extends @Nullable T> reader) {
+        return new Payloads<>(null, reader);
     }
 
     /** Spring Cloud GCP's own JSON converter needs another major version of Jackson on Spring Boot 3.5. */
@@ -51,10 +59,10 @@ record Payloads<T>(Class<T> type, Function<PubsubMessage, @Nullable T> converter
         } catch (RuntimeException e) {
             String cause = Causes.rootType(e);
             problem = JsonReaders.mismatchIn(e)
-                    .map(mismatch -> mismatch.describe(type) + " (" + cause + ")")
+                    .map(mismatch -> mismatch.describe(type == null ? Object.class : type) + " (" + cause + ")")
                     .orElse(cause);
         }
-        throw new PubSubMessageConversionException(
-                "The message can't be converted to " + type.getName() + ": " + problem);
+        throw new PubSubMessageConversionException("The message can't be converted "
+                + (type == null ? "by the container's function" : "to " + type.getName()) + ": " + problem);
     }
 }

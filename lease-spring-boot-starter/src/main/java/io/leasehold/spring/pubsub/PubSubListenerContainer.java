@@ -12,6 +12,7 @@ import org.springframework.context.ApplicationContextAware;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.util.Assert;
 import org.springframework.util.function.ThrowingConsumer;
+import org.springframework.util.function.ThrowingFunction;
 
 /**
  * Receives the messages of a Google Cloud Pub/Sub subscription on the leader only. Declare it as a bean:
@@ -56,16 +57,30 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      */
     public <T> PubSubListenerContainer(
             PubSubTemplate template, String subscription, Class<T> type, ThrowingConsumer<? super T> handler) {
-        Assert.notNull(template, "The template must not be null");
-        Assert.hasText(subscription, "The subscription must have a name");
+        this(context -> Payloads.of(type, template, context), template, subscription, handler);
         Assert.notNull(type, "The type must not be null");
-        Assert.notNull(handler, "The handler must not be null");
-        this.template = template;
-        this.subscription = subscription;
-        this.handler = context -> {
-            Payloads<T> payloads = Payloads.of(type, template, context);
-            return message -> handler.acceptWithException(payloads.read(message));
-        };
+    }
+
+    /**
+     * Creates a container whose handler takes the result of a function, such as {@code message -> Order.parseFrom(message.getData())}.
+     * It uses no mapper bean and no message converter.
+     *
+     * <p>If the function throws an exception or returns null, the conversion has failed. The message is nacked and begins no back-off,
+     * and the log omits the exception's text. Calls that can fail for a good message, such as a query, therefore belong in the handler.
+     *
+     * @param <T> the type of the payload
+     * @param template connects to Pub/Sub
+     * @param subscription the short or the full name of an existing subscription
+     * @param reader reads the payload from a message, and must be thread-safe
+     * @param handler handles one message, and must finish that work before it returns
+     */
+    public <T> PubSubListenerContainer(
+            PubSubTemplate template,
+            String subscription,
+            ThrowingFunction<PubsubMessage, ? extends @Nullable T> reader,
+            ThrowingConsumer<? super T> handler) {
+        this(context -> Payloads.<T>readBy(reader), template, subscription, handler);
+        Assert.notNull(reader, "The reader must not be null");
     }
 
     /**
@@ -78,6 +93,22 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
     public PubSubListenerContainer(
             PubSubTemplate template, String subscription, ThrowingConsumer<? super PubsubMessage> handler) {
         this(template, subscription, PubsubMessage.class, handler);
+    }
+
+    private <T> PubSubListenerContainer(
+            Function<ApplicationContext, Payloads<T>> conversion,
+            PubSubTemplate template,
+            String subscription,
+            ThrowingConsumer<? super T> handler) {
+        Assert.notNull(template, "The template must not be null");
+        Assert.hasText(subscription, "The subscription must have a name");
+        Assert.notNull(handler, "The handler must not be null");
+        this.template = template;
+        this.subscription = subscription;
+        this.handler = context -> {
+            Payloads<T> payloads = conversion.apply(context);
+            return message -> handler.acceptWithException(payloads.read(message));
+        };
     }
 
     @Override

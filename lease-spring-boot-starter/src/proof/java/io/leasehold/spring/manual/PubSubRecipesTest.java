@@ -50,6 +50,19 @@ class PubSubRecipesTest {
     }
 
     @Test
+    void aFunctionReadsWithACertainMapper(@TempDir Path directory) {
+        server.publish("{broken");
+        server.publish(TEA);
+
+        application(directory, Reading.class, orders::add).run(context -> {
+            assertThat(context).hasNotFailed();
+            await().until(() -> server.acknowledged().contains(TEA) && server.mostAttempts() > 1);
+
+            assertThat(orders).containsExactly(new Order(1, "tea"));
+        });
+    }
+
+    @Test
     void unreadableJsonIsDroppedButAFailedSaveIsRetried(@TempDir Path directory) {
         List<String> messages = List.of("{broken", "[1]", "null", "", TEA);
         messages.forEach(server::publish);
@@ -80,6 +93,17 @@ class PubSubRecipesTest {
         @Bean
         PubSubListenerContainer orders(PubSubTemplate template, OrderStore store) {
             return new PubSubListenerContainer(template, FULL_NAME, Order.class, store::save);
+        }
+    }
+
+    static class Reading {
+        @Bean
+        PubSubListenerContainer orders(PubSubTemplate template, ObjectMapper mapper, OrderStore store) {
+            return new PubSubListenerContainer(
+                    template,
+                    "orders",
+                    message -> mapper.readValue(message.getData().toByteArray(), Order.class),
+                    store::save);
         }
     }
 

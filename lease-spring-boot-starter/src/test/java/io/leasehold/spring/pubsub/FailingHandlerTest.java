@@ -3,6 +3,7 @@ package io.leasehold.spring.pubsub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.Int32Value;
 import io.leasehold.SurrenderReason;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
@@ -265,6 +266,34 @@ class FailingHandlerTest {
     }
 
     @Test
+    void malformedProtobufNeverMovesTheLease() {
+        start(new PubSubListenerContainer(
+                pubSub.template,
+                "orders",
+                message -> Int32Value.parseFrom(message.getData()),
+                number -> handle(number.getValue())));
+        IntStream.range(0, 6).forEach(i -> send("malformed" + i));
+
+        assertNothingIsHeldForTwoTtls();
+        assertThat(sent).allMatch(message -> message.replies.contains("nack"));
+        assertThat(send("\10\7").replies).as("field 1 with the value 7").containsExactly("ack");
+    }
+
+    @Test
+    void aFailingHandlerBehindAFunctionMovesTheLease() {
+        start(new PubSubListenerContainer(
+                pubSub.template,
+                "orders",
+                message -> Integer.valueOf(message.getData().toStringUtf8()),
+                this::handle));
+        sendBad(5);
+
+        runFor(35);
+
+        assertOffered();
+    }
+
+    @Test
     void messagesThatFailedAmongGoodOnesNeverMoveTheLease() {
         start();
         IntStream.range(1, 190).forEach(i -> send(Integer.toString(i % 20 == 0 ? -i : i)));
@@ -387,16 +416,17 @@ class FailingHandlerTest {
     }
 
     private void start() {
+        start(new PubSubListenerContainer(pubSub.template, "orders", Integer.class, this::handle));
+    }
+
+    private void start(PubSubListenerContainer container) {
         leader = Replica.start(MemoryStores.lease(), context -> {
             TestPropertyValues.of("lease.ttl=30s", "lease.renew-interval=5s", "lease.drain-timeout=10s")
                     .applyTo(context);
             clock.applyTo(context);
             context.registerBean(Job.class);
             context.registerBean(ObservationRegistry.class, () -> observations);
-            context.registerBean(
-                    "listener",
-                    PubSubListenerContainer.class,
-                    () -> new PubSubListenerContainer(pubSub.template, "orders", Integer.class, this::handle));
+            context.registerBean("listener", PubSubListenerContainer.class, () -> container);
         });
         await().until(() -> leader.listeners().stage() == ListenersStatus.Stage.STARTED);
     }

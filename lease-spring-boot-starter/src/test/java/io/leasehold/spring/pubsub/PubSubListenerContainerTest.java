@@ -9,6 +9,7 @@ import static org.mockito.Mockito.when;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.core.subscriber.PubSubSubscriberTemplate;
 import com.google.cloud.spring.pubsub.support.converter.JacksonPubSubMessageConverter;
+import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.support.MockPubSub;
@@ -16,19 +17,24 @@ import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.util.function.ThrowingConsumer;
+import org.springframework.util.function.ThrowingFunction;
+import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -130,6 +136,50 @@ class PubSubListenerContainerTest {
             assertThat(context.getBean(LeaderLifecycle.class).listeners().inFlight())
                     .isZero();
             assertThat(context.getBean(LeaderLease.class).requireEpoch()).isOne();
+        });
+    }
+
+    @Test
+    void aFunctionReadsAGenericTypeAndTheAttributes(CapturedOutput output) {
+        ThrowingFunction<PubsubMessage, ?> reader = message -> Map.entry(
+                message.getAttributesOrThrow("shop"),
+                snakeCase().readValue(message.getData().toByteArray(), new TypeReference<List<Order>>() {}));
+
+        asLeader(readingWith(reader).withBean(JsonMapper.class), context -> {
+            assertThat(pubSub.deliver("orders", "[{\"item_name\": \"tea\"}]", Map.of("shop", "north")))
+                    .isEqualTo("ack");
+
+            assertThat(handled).containsExactly(Map.entry("north", List.of(new Order("tea"))));
+            assertThat(output).doesNotContain("reads Pub/Sub messages");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "checked, IOException",
+        "unchecked, NumberFormatException",
+        "null, the result is null",
+        "json, in the field '*.itemName'"
+    })
+    @SuppressWarnings("NullAway")
+    void aFailureOfTheFunctionIsNackedAndNotQuoted(String kind, String problem, CapturedOutput output) {
+        ThrowingFunction<PubsubMessage, @Nullable Object> reader = message -> switch (kind) {
+            case "checked" -> throw new IOException(message.getData().toStringUtf8());
+            case "unchecked" -> Integer.valueOf(message.getData().toStringUtf8());
+            case "json" ->
+                JsonMapper.shared()
+                        .readValue(message.getData().toByteArray(), new TypeReference<Map<String, Order>>() {});
+            default -> null;
+        };
+
+        asLeader(readingWith(reader), context -> {
+            assertThat(pubSub.deliver("orders", "{\"confidential\": {\"itemName\": [\"confidential\"]}}"))
+                    .isEqualTo("nack");
+
+            assertThat(handled).isEmpty();
+            assertThat(output)
+                    .contains("can't be converted by the container's function", problem)
+                    .doesNotContain("confidential");
         });
     }
 
@@ -238,6 +288,12 @@ class PubSubListenerContainerTest {
                 "listener",
                 PubSubListenerContainer.class,
                 () -> new PubSubListenerContainer(pubSub.template, "orders", type, handler));
+    }
+
+    private ApplicationContextRunner readingWith(ThrowingFunction<PubsubMessage, ?> reader) {
+        return starter.withBean(
+                PubSubListenerContainer.class,
+                () -> new PubSubListenerContainer(pubSub.template, "orders", reader, handled::add));
     }
 
     private void asLeader(ApplicationContextRunner application, Consumer<ApplicationContext> test) {
