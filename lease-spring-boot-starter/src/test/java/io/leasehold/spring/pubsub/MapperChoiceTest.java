@@ -89,13 +89,17 @@ class MapperChoiceTest {
     }
 
     /** Jackson 3 doesn't fill a list through its getter. */
-    static final class Basket {
+    static class Basket {
         private final List<String> items = new ArrayList<>();
 
         @JsonSerialize(contentUsing = ToStringSerializer.class)
         public List<String> getItems() {
             return items;
         }
+    }
+
+    static final class DatedBasket extends Basket {
+        public Instant placedAt = Instant.EPOCH;
     }
 
     @JsonIgnoreProperties(ignoreUnknown = true)
@@ -213,6 +217,17 @@ class MapperChoiceTest {
 
         assertThat(basket.getItems()).containsExactly("a");
         assertThat(log).contains("The bean 'bean0' of Jackson 2 reads", "'bean1' reads those that it refuses");
+    }
+
+    @Test
+    void aTimeDoesNotSendSuchATypeToJackson3() {
+        DatedBasket basket = (DatedBasket) read(
+                List.of(new ObjectMapper(), new JsonMapper()),
+                DatedBasket.class,
+                "{'items':['a'],'placedAt':'" + TIME + "'}");
+
+        assertThat(basket.getItems()).containsExactly("a");
+        assertThat(basket.placedAt).isEqualTo(TIME);
     }
 
     @Test
