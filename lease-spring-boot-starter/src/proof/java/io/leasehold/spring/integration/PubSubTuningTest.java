@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -51,6 +52,11 @@ class PubSubTuningTest {
 
     @AutoClose
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
+
+    @AfterEach
+    void noStreamHasOutlivedTheClientsExecutor(CapturedOutput output) {
+        assertThat(output).doesNotContain("ListenerCallQueue");
+    }
 
     @ParameterizedTest
     @CsvSource({
@@ -87,6 +93,18 @@ class PubSubTuningTest {
             server.publish(BACKLOG - STREAMS);
 
             assertThatAStopCostsOneAttempt(leader, Stop.HAND_OVER, THREADS, BACKLOG);
+        }
+    }
+
+    @Test
+    void allStreamsAreOpenedAgainIfTheServerEndsOne() {
+        try (MessagingInstance leader = start(PubSubSetUp.CONTAINER, "subscriber.parallel-pull-count=" + STREAMS)) {
+            await().until(() -> server.openStreams() == STREAMS);
+
+            server.denyOneStream();
+
+            await().until(() -> server.requestedStreams() == 2 * STREAMS && server.openStreams() == STREAMS);
+            assertThat(leader.replica().lease().isHeld()).isTrue();
         }
     }
 

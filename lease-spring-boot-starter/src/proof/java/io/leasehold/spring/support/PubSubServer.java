@@ -192,6 +192,10 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
         pulls.clear();
     }
 
+    public synchronized void denyOneStream() {
+        pulls.remove(pulls.size() - 1).deny();
+    }
+
     /** Lets the deadline pass for messages that were on their way when their stream closed. */
     public synchronized void expireUnreceived() {
         Map.copyOf(outstanding).forEach((id, delivery) -> {

@@ -6,8 +6,7 @@ import com.google.cloud.spring.pubsub.core.PubSubConfiguration;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.lang.reflect.Field;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,10 +71,12 @@ final class SubscriberStreams {
         }
     }
 
+    /** Leaves the first stream to the client's own thread, and closes each of the others on a worker. */
     private static final class Closer extends ApiService.Listener {
         private final List<?> live;
         private final LeaseRuntime runtime;
-        private final Set<ApiService> streams = ConcurrentHashMap.newKeySet();
+        private List<ApiService> others = List.of();
+        private List<CompletableFuture<Void>> stops = List.of();
 
         Closer(List<?> live, LeaseRuntime runtime) {
             this.live = live;
@@ -83,9 +84,14 @@ final class SubscriberStreams {
         }
 
         /** The client locks the list while it opens the streams, and empties it when a stop begins. */
-        void remember() {
+        synchronized void remember() {
+            List<ApiService> streams;
             synchronized (live) {
-                live.forEach(stream -> streams.add((ApiService) stream));
+                streams = live.stream().map(ApiService.class::cast).toList();
+            }
+            if (others.isEmpty() && streams.size() > 1) {
+                others = streams.subList(1, streams.size());
+                streams.get(0).addListener(new AwaitOthers(), Runnable::run);
             }
         }
 
@@ -97,10 +103,38 @@ final class SubscriberStreams {
         @Override
         public void stopping(ApiService.State from) {
             remember();
-            if (streams.size() > 1) {
-                // Each call blocks until the stream's messages have finished. Without a thread, the client's own stop
-                // remains.
-                streams.forEach(stream -> runtime.tryRun(stream::stopAsync));
+            closeOthers();
+        }
+
+        private synchronized List<CompletableFuture<Void>> closeOthers() {
+            if (stops.isEmpty()) {
+                stops = others.stream().map(this::close).toList();
+            }
+            return stops;
+        }
+
+        /** Despite its name, a stream's {@code stopAsync} blocks until its messages have finished. */
+        private CompletableFuture<Void> close(ApiService stream) {
+            CompletableFuture<Void> done = new CompletableFuture<>();
+            Runnable stop = () -> {
+                try {
+                    stream.stopAsync();
+                } finally {
+                    done.complete(null);
+                }
+            };
+            // Without a worker, the client closes the stream in its turn.
+            return runtime.tryRun(stop) ? done : CompletableFuture.completedFuture(null);
+        }
+
+        /**
+         * Holds the client's thread, which has to wait for these streams anyway. It would otherwise shut down an executor that the
+         * workers still need, and the client would log an error.
+         */
+        private final class AwaitOthers extends ApiService.Listener {
+            @Override
+            public void terminated(ApiService.State from) {
+                closeOthers().forEach(CompletableFuture::join);
             }
         }
     }
