@@ -48,8 +48,8 @@ final class Jackson2 {
         return "JSON".equals(((ObjectMapper) mapper).getFactory().getFormatName());
     }
 
-    static boolean hasNamingStrategy(Object mapper) {
-        return ((ObjectMapper) mapper).getPropertyNamingStrategy() != null;
+    static @Nullable Object namingStrategy(Object mapper) {
+        return ((ObjectMapper) mapper).getPropertyNamingStrategy();
     }
 
     /**

@@ -4,11 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.value.JsonMismatch;
 import io.leasehold.store.LeaseConfigurationException;
-import java.lang.reflect.AnnotatedElement;
-import java.lang.reflect.Modifier;
-import java.lang.reflect.Type;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +12,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -23,7 +20,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.ThrowingFunction;
@@ -33,14 +29,18 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Finds the application's mapper, which can be of Jackson 2 or 3. */
+/**
+ * Finds the application's mapper, which can be of Jackson 2 or 3. The rules are frozen, because applications rely on each of them.
+ * For any other set-up, the application passes a function to the container.
+ */
 final class JsonReaders {
     private static final Logger LOG = LoggerFactory.getLogger(JsonReaders.class);
     private static final boolean JACKSON_2 =
             ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", JsonReaders.class.getClassLoader());
 
-    private static final String ANNOTATIONS_2 = "com.fasterxml.jackson.databind.annotation";
-    private static final Set<String> FOR_WRITING = Set.of("JsonSerialize", "JsonAppend");
+    private static final String DEFAULT_NAMING = "LowerCamelCaseStrategy";
+    private static final String REMEDY = "To choose the mapper, use new PubSubListenerContainer(template, subscription,"
+            + " message -> mapper.readValue(message.getData().toByteArray(), type), handler)";
 
     private JsonReaders() {}
 
@@ -49,18 +49,12 @@ final class JsonReaders {
      * version ignores the other's annotations, such as {@code @JsonNaming}, so those decide if they affect reading.
      */
     static <T> ThrowingFunction<byte[], T> of(Class<T> type, ListableBeanFactory beans) {
-        Set<Class<?>> annotations = new HashSet<>();
-        collectAnnotations(ResolvableType.forClass(type), new HashSet<>(), annotations);
-        boolean for3 = affectReading(annotations, "tools.jackson.databind.annotation");
-        boolean for2 = affectReading(annotations, ANNOTATIONS_2);
+        TypeAnnotations annotations = TypeAnnotations.ofMembers(type);
+        boolean for3 = !annotations.forReading(3).isEmpty();
+        boolean for2 = !annotations.forReading(2).isEmpty();
 
         List<ObjectMapper> mappers = ofJackson3(beans);
-        List<?> older = JACKSON_2
-                        && (mappers.isEmpty()
-                                || annotations.stream()
-                                        .anyMatch(each -> each.getPackageName().equals(ANNOTATIONS_2)))
-                ? candidates(beans, Jackson2.MAPPER, Jackson2::readsJson)
-                : List.of();
+        List<?> older = mappers.isEmpty() || annotations.containAnyOf(2) ? ofJackson2(beans) : List.of();
         boolean usesOlder = !older.isEmpty() && (for2 == for3 ? mappers.isEmpty() : for2);
         List<?> chosen = usesOlder ? older : mappers;
         if (chosen.size() != 1) {
@@ -69,38 +63,75 @@ final class JsonReaders {
         }
         if (!usesOlder && !for3 && older.size() == 1) {
             return withEither(
-                    mappers.get(0), older.get(0), type, annotations.contains(JsonIgnoreProperties.class), beans);
+                    mappers.get(0), older.get(0), type, annotations.contain(JsonIgnoreProperties.class), beans);
         }
+        int version = usesOlder ? 2 : 3;
         LOG.info(
                 "The bean '{}' of Jackson {} reads Pub/Sub messages as {}",
                 nameOf(chosen.get(0), beans),
-                usesOlder ? 2 : 3,
+                version,
                 type.getName());
+        warnOfIgnoredSettings(type, version, namingOf(chosen.get(0), version), beans);
         return usesOlder
                 ? Jackson2.reader(older.get(0), type, isStrict(beans), for2)
                 : mappers.get(0).readerFor(type)::readValue;
     }
 
-    private static void logDefaultMapper(Class<?> type, boolean severalBeans, BeanFactory beans) {
+    private static void logDefaultMapper(Class<?> type, boolean severalBeans, ListableBeanFactory beans) {
         if (severalBeans) {
             LOG.warn(
-                    "A default mapper reads Pub/Sub messages as {}, because there are several mapper beans. Mark one as @Primary",
-                    type.getName());
+                    "A default mapper reads Pub/Sub messages as {}, because there are several mapper beans. Mark one as @Primary. {}",
+                    type.getName(),
+                    REMEDY);
         } else if (property(beans, "spring.jackson", Bindable.mapOf(String.class, Object.class))
                 .isBound()) {
             LOG.warn(
                     "A default mapper reads Pub/Sub messages as {}, and ignores spring.jackson.*, because there is no mapper bean"
-                            + " for this type. Add spring-boot-starter-json, or define a JsonMapper bean",
-                    type.getName());
+                            + " for this type. Add spring-boot-starter-json, or define a JsonMapper bean. {}",
+                    type.getName(),
+                    REMEDY);
         } else {
             LOG.info("A default mapper of Jackson 3 reads Pub/Sub messages as {}", type.getName());
+            warnOfIgnoredSettings(type, 3, DEFAULT_NAMING, beans);
         }
     }
 
-    private static boolean affectReading(Set<Class<?>> annotations, String inPackage) {
-        return annotations.stream()
-                .anyMatch(
-                        each -> each.getPackageName().equals(inPackage) && !FOR_WRITING.contains(each.getSimpleName()));
+    /** Warns of settings for the other version of Jackson that have no counterpart in the version that reads. */
+    private static void warnOfIgnoredSettings(Class<?> type, int version, String naming, ListableBeanFactory beans) {
+        int other = version == 2 ? 3 : 2;
+        List<String> ignored = new ArrayList<>();
+        try {
+            TypeAnnotations annotations = TypeAnnotations.all(type);
+            Set<String> own = annotations.forReading(version);
+            annotations.forReading(other).stream()
+                    .filter(name -> !own.contains(name))
+                    .forEach(name -> ignored.add("Jackson " + other + "'s @" + name));
+            for (Object mapper : other == 2 ? ofJackson2(beans) : ofJackson3(beans)) {
+                if (!own.contains("JsonNaming")
+                        && !List.of(DEFAULT_NAMING, naming).contains(namingOf(mapper, other))) {
+                    ignored.add("the naming strategy of the bean '" + nameOf(mapper, beans) + "'");
+                }
+            }
+        } catch (BeansException | LinkageError e) {
+            // Reading needs neither that bean nor that class.
+            LOG.debug("Can't check the settings of Jackson {} for {}", other, type.getName(), e);
+        }
+        if (!ignored.isEmpty()) {
+            LOG.warn(
+                    "Jackson {} reads Pub/Sub messages as {}, and ignores {}. Fields can be null or wrong without an error. {}",
+                    version,
+                    type.getName(),
+                    String.join(" and ", ignored),
+                    REMEDY);
+        }
+    }
+
+    /** Both versions give their strategies the same class names. */
+    private static String namingOf(Object mapper, int version) {
+        Object strategy = version == 2
+                ? Jackson2.namingStrategy(mapper)
+                : ((ObjectMapper) mapper).deserializationConfig().getPropertyNamingStrategy();
+        return strategy == null ? DEFAULT_NAMING : strategy.getClass().getSimpleName();
     }
 
     /**
@@ -112,15 +143,17 @@ final class JsonReaders {
     private static <T> ThrowingFunction<byte[], T> withEither(
             ObjectMapper newer, Object older, Class<T> type, boolean ignoresFields, ListableBeanFactory beans) {
         ObjectReader reader = newer.readerFor(type);
-        boolean olderHasNaming = Jackson2.hasNamingStrategy(older);
+        boolean olderHasNaming = Jackson2.namingStrategy(older) != null;
         boolean onlyNewerHasNaming = !olderHasNaming && reader.getConfig().getPropertyNamingStrategy() != null;
         boolean newerFirst = onlyNewerHasNaming && ignoresFields;
-        LOG.info(
-                "The bean '{}' of Jackson {} reads Pub/Sub messages as {}, and '{}' reads those that it refuses",
+        LOG.warn(
+                "The bean '{}' of Jackson {} reads Pub/Sub messages as {}, and '{}' reads those that it refuses."
+                        + " Each ignores the other's settings, so fields can be null or wrong without an error. {}",
                 nameOf(newerFirst ? newer : older, beans),
                 newerFirst ? 3 : 2,
                 type.getName(),
-                nameOf(newerFirst ? older : newer, beans));
+                nameOf(newerFirst ? older : newer, beans),
+                REMEDY);
         boolean strict = isStrict(beans) || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         ThrowingFunction<byte[], T> either = orElse(
                 olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(reader) : reader::readValue,
@@ -179,6 +212,10 @@ final class JsonReaders {
         return JsonMismatch.ofJackson3(cause).or(() -> JACKSON_2 ? Jackson2.mismatch(cause) : Optional.empty());
     }
 
+    private static List<?> ofJackson2(BeanFactory beans) {
+        return JACKSON_2 ? candidates(beans, Jackson2.MAPPER, Jackson2::readsJson) : List.of();
+    }
+
     private static List<ObjectMapper> ofJackson3(BeanFactory beans) {
         JsonMapper unique = beans.getBeanProvider(JsonMapper.class).getIfUnique();
         return unique != null
@@ -212,27 +249,5 @@ final class JsonReaders {
     private static <V> BindResult<V> property(BeanFactory beans, String name, Bindable<V> type) {
         Environment environment = beans.getBeanProvider(Environment.class).getIfUnique();
         return (environment == null ? new Binder() : Binder.get(environment)).bind(name, type);
-    }
-
-    private static void collectAnnotations(ResolvableType type, Set<Type> seen, Set<Class<?>> found) {
-        if (!seen.add(type.getType())) {
-            return;
-        }
-        List<ResolvableType> parts = new ArrayList<>(List.of(type.getGenerics()));
-        Class<?> raw = type.toClass();
-        if (type.isArray()) {
-            parts.add(type.getComponentType());
-        } else if (!raw.getPackageName().startsWith("java.")) {
-            Stream.<AnnotatedElement[]>of(new Class<?>[] {raw}, raw.getDeclaredFields(), raw.getDeclaredMethods())
-                    .flatMap(Stream::of)
-                    .flatMap(member -> Stream.of(member.getAnnotations()))
-                    .forEach(annotation -> found.add(annotation.annotationType()));
-            parts.add(type.getSuperType());
-            Stream.of(raw.getDeclaredFields())
-                    .filter(field ->
-                            !Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()))
-                    .forEach(field -> parts.add(ResolvableType.forField(field)));
-        }
-        parts.forEach(part -> collectAnnotations(part, seen, found));
     }
 }
