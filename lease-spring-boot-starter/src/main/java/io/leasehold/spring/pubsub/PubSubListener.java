@@ -235,7 +235,11 @@ final class PubSubListener extends ListenerContainer implements LeaderContainer,
         if (current == null) {
             handler.acceptWithException(message);
         } else {
-            current.observe(lease().settings().name(), name(), () -> handler.acceptWithException(message));
+            current.observe(
+                    lease().settings().name(),
+                    name(),
+                    message.getAttributesMap(),
+                    () -> handler.acceptWithException(message));
         }
     }
 }

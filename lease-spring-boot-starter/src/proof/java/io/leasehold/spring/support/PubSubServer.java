@@ -57,6 +57,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     private final Server server;
     private final Map<String, Integer> attempts = new HashMap<>();
     private final Map<String, String> ids = new HashMap<>();
+    private final Map<String, Map<String, String>> attributes = new HashMap<>();
     private boolean showsAttempts;
     private CompletableFuture<Boolean> polls = CompletableFuture.completedFuture(true);
     private int pollRequests;
@@ -127,6 +128,11 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     }
 
     public synchronized void publish(String text) {
+        publish(text, Map.of());
+    }
+
+    public synchronized void publish(String text, Map<String, String> withAttributes) {
+        attributes.put(text, withAttributes);
         backlog.add(text);
         deliver();
     }
@@ -284,6 +290,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
                 .setDeliveryAttempt(showsAttempts ? attempt : 0)
                 .setMessage(PubsubMessage.newBuilder()
                         .setMessageId(ids.computeIfAbsent(text, first -> id))
+                        .putAllAttributes(attributes.getOrDefault(text, Map.of()))
                         .setData(ByteString.copyFromUtf8(text)))
                 .build();
     }
@@ -294,7 +301,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
         public void publish(PublishRequest request, StreamObserver<PublishResponse> response) {
             PublishResponse.Builder published = PublishResponse.newBuilder();
             for (PubsubMessage message : request.getMessagesList()) {
-                PubSubServer.this.publish(message.getData().toStringUtf8());
+                PubSubServer.this.publish(message.getData().toStringUtf8(), message.getAttributesMap());
                 published.addMessageIds("published");
             }
             response.onNext(published.build());
