@@ -62,7 +62,8 @@ final class Jackson2 {
     static <T> ThrowingFunction<byte[], T> reader(Object bean, Class<T> type, boolean strict, boolean annotated) {
         ObjectMapper own = (ObjectMapper) bean;
         boolean lenient = !strict && isStrictByDefault(own);
-        ThrowingFunction<byte[], T> reader = addingModulesIfNeeded(own, type, lenient);
+        ThrowingFunction<byte[], T> reader =
+                orIfUnsupported(readerOf(own, type, lenient), () -> readerOf(withModules(own), type, lenient));
         // Jackson 3 needs no modules. It is strict here, because it doesn't know how the bean finds a type's fields.
         return annotated || !own.getRegisteredModuleIds().isEmpty()
                 ? reader
@@ -74,16 +75,11 @@ final class Jackson2 {
                                 ::readValue);
     }
 
-    /** Never leaves the whole message to Jackson 3. Even with a lenient bean, it refuses a message in another naming strategy. */
+    /** Adds no modules. Even with a lenient bean, it refuses a message in another naming strategy. */
     static <T> ThrowingFunction<byte[], T> readerWithoutFallbacks(Object bean, Class<T> type, boolean strict) {
         ObjectMapper own = (ObjectMapper) bean;
         boolean lenient = !own.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        return addingModulesIfNeeded(own, type, lenient || (!strict && isStrictByDefault(own)));
-    }
-
-    private static <T> ThrowingFunction<byte[], T> addingModulesIfNeeded(
-            ObjectMapper own, Class<T> type, boolean lenient) {
-        return orIfUnsupported(readerOf(own, type, lenient), () -> readerOf(withModules(own), type, lenient));
+        return readerOf(own, type, lenient || (!strict && isStrictByDefault(own)));
     }
 
     /** Spring's builder turns both features off, so its mappers are strict only on request. */

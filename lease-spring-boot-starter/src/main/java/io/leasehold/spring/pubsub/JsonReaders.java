@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -25,6 +26,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.function.ThrowingFunction;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
@@ -155,8 +157,10 @@ final class JsonReaders {
                 nameOf(newerFirst ? older : newer, beans),
                 REMEDY);
         boolean strict = isStrict(beans) || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        Function<ObjectReader, ThrowingFunction<byte[], T>> checked =
+                each -> olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(each) : each::readValue;
         ThrowingFunction<byte[], T> either = orElse(
-                olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(reader) : reader::readValue,
+                orElse(checked.apply(fillingFinalFields(newer).readerFor(type)), checked.apply(reader)),
                 Jackson2.reader(older, type, strict, false));
         if (newerFirst) {
             return either;
@@ -169,6 +173,17 @@ final class JsonReaders {
                 return either.apply(json);
             }
         };
+    }
+
+    /** Jackson 2 sets a final field that has a getter, such as a list. Jackson 3 would skip it without an error. */
+    private static ObjectMapper fillingFinalFields(ObjectMapper mapper) {
+        try {
+            return mapper.rebuild()
+                    .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
+                    .build();
+        } catch (UnsupportedOperationException subclass) {
+            return mapper;
+        }
     }
 
     /** If both readers refuse a message, it throws the failure of the first. */

@@ -26,8 +26,10 @@ import com.google.pubsub.v1.PubsubMessage;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.Month;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Enumeration;
@@ -44,6 +46,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -51,6 +54,7 @@ import org.springframework.core.OverridingClassLoader;
 import org.springframework.mock.env.MockEnvironment;
 import org.springframework.test.util.ReflectionTestUtils;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A message is read whole or refused, whatever the application has declared its mapper beans for. */
@@ -99,6 +103,14 @@ class MapperChoiceTest {
     }
 
     static final class DatedBasket extends Basket {
+        public Instant placedAt = Instant.EPOCH;
+        public Optional<String> note = Optional.empty();
+    }
+
+    static final class Timed {
+        @JsonSerialize(using = ToStringSerializer.class)
+        public final Clock clock = Clock.systemUTC();
+
         public Instant placedAt = Instant.EPOCH;
     }
 
@@ -219,15 +231,37 @@ class MapperChoiceTest {
         assertThat(log).contains("The bean 'bean0' of Jackson 2 reads", "'bean1' reads those that it refuses");
     }
 
-    @Test
-    void aTimeDoesNotSendSuchATypeToJackson3() {
+    @ParameterizedTest
+    @ValueSource(strings = {"", "'new':1,", "'note':'A',"})
+    void suchATypeIsReadWholeIfItHasATime(String more) {
         DatedBasket basket = (DatedBasket) read(
                 List.of(new ObjectMapper(), new JsonMapper()),
                 DatedBasket.class,
-                "{'items':['a'],'placedAt':'" + TIME + "'}");
+                "{" + more + "'items':['a'],'placedAt':'" + TIME + "'}");
 
         assertThat(basket.getItems()).containsExactly("a");
         assertThat(basket.placedAt).isEqualTo(TIME);
+    }
+
+    @Test
+    void aFinalFieldThatCannotBeReadIsSkipped() {
+        Timed timed = (Timed) read(
+                List.of(new ObjectMapper(), new JsonMapper()),
+                Timed.class,
+                "{'clock':'UTC','placedAt':'" + TIME + "'}");
+
+        assertThat(timed.placedAt).isEqualTo(TIME);
+    }
+
+    @Test
+    void aLeftoverBeanLeavesTimesToTheSettingsOfJackson3() {
+        record Monthly(@JsonSerialize Instant at, Month month, Optional<String> note) {}
+        JsonMapper millis = JsonMapper.builder()
+                .disable(DateTimeFeature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS)
+                .build();
+
+        assertThat(read(List.of(new ObjectMapper(), millis), Monthly.class, "{'at':5,'month':3}"))
+                .isEqualTo(new Monthly(Instant.ofEpochMilli(5), Month.MARCH, Optional.empty()));
     }
 
     @Test
