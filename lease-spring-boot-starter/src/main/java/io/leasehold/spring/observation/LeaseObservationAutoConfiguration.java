@@ -7,9 +7,6 @@ import io.leasehold.spring.internal.stream.EventObserver;
 import io.leasehold.spring.internal.stream.Streams;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
-import io.micrometer.observation.transport.ReceiverContext;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -66,29 +63,6 @@ final class LeaseObservationAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnBean({ObservationRegistry.class, LeaderLease.class})
     MessageObserver leaseMessageObservations(ObservationRegistry registry, Environment environment) {
-        // Spring Cloud GCP then reads the attributes itself, and its span has to stay the parent.
-        boolean tracedByGcp =
-                !"false".equalsIgnoreCase(environment.getProperty("spring.cloud.gcp.trace.pubsub.enabled", "false"));
-        return (lease, listener, attributes, handling) -> Observation.createNotStarted(
-                        "lease.pubsub.message",
-                        () -> tracedByGcp ? new Observation.Context() : receiving(attributes),
-                        registry)
-                .contextualName("message " + listener)
-                .lowCardinalityKeyValue("name", lease)
-                .lowCardinalityKeyValue("listener", listener)
-                .observeChecked(handling::run);
-    }
-
-    private static Observation.Context receiving(Map<String, String> attributes) {
-        ReceiverContext<Map<String, String>> context =
-                new ReceiverContext<>(LeaseObservationAutoConfiguration::traceField);
-        context.setCarrier(attributes);
-        return context;
-    }
-
-    /** Google's publishers add a prefix to the W3C fields. The fields of two traces must not be mixed. */
-    private static @Nullable String traceField(Map<String, String> attributes, String name) {
-        String value = attributes.get(name);
-        return value != null || attributes.containsKey("traceparent") ? value : attributes.get("googclient_" + name);
+        return new MessageObservations(registry, environment);
     }
 }

@@ -2,11 +2,15 @@ package io.leasehold.spring.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
 
 import brave.Tracing;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.core.publisher.PublisherCustomizer;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.support.MessageMeters;
 import io.leasehold.spring.support.PubSubClient;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.Replica;
@@ -118,6 +122,22 @@ class PubSubTraceTest {
 
             assertThat(spanOf("tea").traceId())
                     .isEqualTo(request.getSpanContext().getTraceId());
+        }
+    }
+
+    /** Cloud Trace's propagator throws if the id of the span isn't a decimal number. */
+    @Test
+    void anAttributeThatThePropagatorRefusesDoesNotFailTheMessage() {
+        Propagator refusing = mock();
+        when(refusing.extract(any(), any())).thenThrow(new NumberFormatException());
+        Tracer tracer = new BraveTracer(brave.tracer(), new BraveCurrentTraceContext(brave.currentTraceContext()));
+        try (Replica leader = start(tracer, refusing, context -> {})) {
+            assertThat(spanFor(Map.of("x-cloud-trace-context", TRACE + "/" + SPAN))
+                            .parentId())
+                    .isNull();
+
+            assertThat(MessageMeters.of(leader.context()).failed()).isZero();
+            assertThat(meters.get("lease.pubsub.message").timer().count()).isOne();
         }
     }
 
