@@ -26,7 +26,6 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.function.ThrowingFunction;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
@@ -160,7 +159,7 @@ final class JsonReaders {
         Function<ObjectReader, ThrowingFunction<byte[], T>> checked =
                 each -> olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(each) : each::readValue;
         ThrowingFunction<byte[], T> either = orElse(
-                orElse(checked.apply(fillingFinalFields(newer).readerFor(type)), checked.apply(reader)),
+                orElse(checked.apply(FinalCollections.addedTo(newer).readerFor(type)), checked.apply(reader)),
                 Jackson2.reader(older, type, strict, false));
         if (newerFirst) {
             return either;
@@ -173,17 +172,6 @@ final class JsonReaders {
                 return either.apply(json);
             }
         };
-    }
-
-    /** Jackson 2 sets a final field that has a getter, such as a list. Jackson 3 would skip it without an error. */
-    private static ObjectMapper fillingFinalFields(ObjectMapper mapper) {
-        try {
-            return mapper.rebuild()
-                    .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
-                    .build();
-        } catch (UnsupportedOperationException subclass) {
-            return mapper;
-        }
     }
 
     /** If both readers refuse a message, it throws the failure of the first. */

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.mockito.Mockito.mock;
 
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
@@ -33,6 +35,7 @@ import java.time.Month;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Enumeration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -102,16 +105,29 @@ class MapperChoiceTest {
         }
     }
 
-    static final class DatedBasket extends Basket {
+    static class DatedBasket extends Basket {
         public Instant placedAt = Instant.EPOCH;
         public Optional<String> note = Optional.empty();
     }
 
-    static final class Timed {
+    static final class Timed extends DatedBasket {
         @JsonSerialize(using = ToStringSerializer.class)
         public final Clock clock = Clock.systemUTC();
 
-        public Instant placedAt = Instant.EPOCH;
+        public final Long total = 1999L;
+        public final List<String> tags = new ArrayList<>();
+
+        @JsonProperty
+        final Long named = 1L;
+    }
+
+    static final class Open extends DatedBasket {
+        public final Map<String, Object> extra = new HashMap<>();
+
+        @JsonAnySetter
+        void put(String name, Object value) {
+            extra.put(name, value);
+        }
     }
 
     @JsonIgnoreProperties(ignoreUnknown = true)
@@ -244,13 +260,28 @@ class MapperChoiceTest {
     }
 
     @Test
-    void aFinalFieldThatCannotBeReadIsSkipped() {
-        Timed timed = (Timed) read(
-                List.of(new ObjectMapper(), new JsonMapper()),
-                Timed.class,
-                "{'clock':'UTC','placedAt':'" + TIME + "'}");
+    void otherFinalFieldsKeepTheirValues() {
+        Timed timed = readWithTime(Timed.class, "'clock':'UTC','total':19.99,'tags':null,'items':['a'],'named':2");
 
-        assertThat(timed.placedAt).isEqualTo(TIME);
+        assertThat(timed.total).isEqualTo(1999);
+        assertThat(timed.tags).isEmpty();
+        assertThat(timed.named).isEqualTo(2);
+        assertThat(timed.getItems()).containsExactly("a");
+    }
+
+    @Test
+    void aFinalCollectionThatCannotBeReadIsSkipped() {
+        assertThat(readWithTime(Timed.class, "'tags':'a,b'").placedAt).isEqualTo(TIME);
+    }
+
+    @Test
+    void aFinalMapOfOtherFieldsIsNotReplaced() {
+        assertThat(readWithTime(Open.class, "'a':1,'extra':{'b':2}").extra).containsOnlyKeys("a", "extra");
+    }
+
+    private static <T> T readWithTime(Class<T> type, String fields) {
+        return type.cast(read(
+                List.of(new ObjectMapper(), new JsonMapper()), type, "{'placedAt':'" + TIME + "'," + fields + "}"));
     }
 
     @Test
