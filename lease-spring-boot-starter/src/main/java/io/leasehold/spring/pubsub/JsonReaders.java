@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -156,11 +155,10 @@ final class JsonReaders {
                 nameOf(newerFirst ? older : newer, beans),
                 REMEDY);
         boolean strict = isStrict(beans) || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        Function<ObjectReader, ThrowingFunction<byte[], T>> checked =
-                each -> olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(each) : each::readValue;
-        ThrowingFunction<byte[], T> either = orElse(
-                orElse(checked.apply(FinalCollections.addedTo(newer).readerFor(type)), checked.apply(reader)),
-                Jackson2.reader(older, type, strict, false));
+        ThrowingFunction<byte[], T> of3 =
+                olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(reader) : reader::readValue;
+        ThrowingFunction<byte[], T> of2 = Jackson2.reader(older, type, strict, false);
+        ThrowingFunction<byte[], T> either = orElse(LostElements.recovering(of3, of2, newer), of2);
         if (newerFirst) {
             return either;
         }
