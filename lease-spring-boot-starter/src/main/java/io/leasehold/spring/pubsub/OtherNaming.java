@@ -21,8 +21,13 @@ final class OtherNaming {
         return Stream.ofNullable(known)
                 .flatMap(Collection::stream)
                 .map(Object::toString)
-                .anyMatch(field -> letters(field).equalsIgnoreCase(letters(unknown))
+                .anyMatch(field -> isSameName(field, unknown)
                         && !new String(json, StandardCharsets.UTF_8).contains('"' + field + '"'));
+    }
+
+    /** A naming strategy only changes the case and the separators. */
+    static boolean isSameName(String one, String other) {
+        return letters(one).equalsIgnoreCase(letters(other));
     }
 
     private static String letters(String name) {

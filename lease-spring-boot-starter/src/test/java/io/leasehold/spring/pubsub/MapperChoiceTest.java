@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonParser;
@@ -121,8 +122,19 @@ class MapperChoiceTest {
     }
 
     static final class Circular extends DatedBasket {
+        private final List<Circular> selves = List.of(this);
+        int getterCalls;
+
         public List<Circular> getSelves() {
-            return List.of(this);
+            getterCalls++;
+            return selves;
+        }
+    }
+
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    static final class Sparse extends DatedBasket {
+        public String getFirst() {
+            return getItems().get(0);
         }
     }
 
@@ -294,10 +306,27 @@ class MapperChoiceTest {
     }
 
     @Test
-    void aPayloadThatCannotBeWrittenIsStillRead() {
-        assertThat(readWithTime(Circular.class, "'new':1").getSelves())
-                .singleElement()
-                .returns(TIME, each -> each.placedAt);
+    void readingCallsNoGetterOfACircularPayload() {
+        Circular circular = readWithTime(Circular.class, "'selves':[{'new':1}]");
+
+        assertThat(circular.getterCalls).isZero();
+        assertThat(circular.getSelves()).singleElement().returns(TIME, each -> each.placedAt);
+    }
+
+    @Test
+    void elementsAreNotLostHoweverTheTypeIsWritten() {
+        assertThat(readWithTime(Sparse.class, "'items':['a']").getFirst()).isEqualTo("a");
+    }
+
+    @Test
+    void elementsInMapsAndArraysAreNotLost() {
+        record Shop(Instant placedAt, Map<String, Basket[]> byName) {}
+
+        assertThat(readWithTime(Shop.class, "'byName':{'A':[{'items':['a']}]}")
+                        .byName()
+                        .values())
+                .flatMap(baskets -> baskets[0].getItems())
+                .containsExactly("a");
     }
 
     private static <T> T readWithTime(Class<T> type, String fields) {
