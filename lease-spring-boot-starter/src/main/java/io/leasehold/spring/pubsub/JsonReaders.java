@@ -96,7 +96,7 @@ final class JsonReaders {
         }
     }
 
-    /** Warns of settings for the other version of Jackson that have no counterpart in the version that reads. */
+    /** Warns if the reader ignores annotations or a naming strategy of the other Jackson version. */
     private static void warnOfIgnoredSettings(Class<?> type, int version, String naming, ListableBeanFactory beans) {
         int other = version == 2 ? 3 : 2;
         List<String> ignored = new ArrayList<>();
@@ -113,7 +113,7 @@ final class JsonReaders {
                 }
             }
         } catch (BeansException | LinkageError e) {
-            // Reading needs neither that bean nor that class.
+            // An unused mapper or a missing class must not fail the start.
             LOG.debug("Can't check the settings of Jackson {} for {}", other, type.getName(), e);
         }
         if (!ignored.isEmpty()) {

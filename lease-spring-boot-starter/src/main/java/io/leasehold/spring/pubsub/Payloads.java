@@ -18,7 +18,7 @@ import org.springframework.beans.factory.ListableBeanFactory;
 /**
  * Converts messages to the type that a handler takes.
  *
- * @param type describes a failure; null if the application's function reads the messages
+ * @param type for error messages; null if the application's function reads the messages
  */
 record Payloads<T>(@Nullable Class<T> type, Function<PubsubMessage, ? extends @Nullable T> converter) {
     /** All that the default converter supports. */

@@ -41,8 +41,8 @@ final class SubscriberStreams {
     void warnIfUnavailable(String listener, Environment environment) {
         if (field == null && hasSeveral(environment)) {
             LOG.warn(
-                    "Listener {} can't close several streams at once with this version of Google's client, and a"
-                            + " parallel-pull-count is above 1. A hand-over, a pause or a shutdown can then dead-letter"
+                    "Listener {} can't close several streams at once with this version of Google's client."
+                            + " With a parallel-pull-count above 1, a hand-over, a pause or a shutdown can dead-letter"
                             + " unhandled messages. Set that property to 1 for the listener's subscription",
                     listener);
         }

@@ -123,7 +123,7 @@ public final class Subscription {
                     "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
                             + " hand-over or a pause can't finish within {} s lose a delivery attempt, and can be dead-lettered"
                             + " unhandled. Lower that property to what the listener handles in a few seconds, divided by"
-                            + " parallel-pull-count. A subscription's own setting takes precedence",
+                            + " parallel-pull-count. If the subscription has its own limit, lower that one",
                     listener,
                     PREFETCH,
                     subscriber == null ? "unknown" : limit,
