@@ -1,72 +1,91 @@
 package io.leasehold.spring.pubsub;
 
+import io.leasehold.internal.Causes;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
-import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.function.SingletonSupplier;
 import org.springframework.util.function.ThrowingFunction;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
 /**
- * Detects a final collection or map that has elements in the message, but none in the payload. Jackson 2 fills such a field, and
- * Jackson 3 skips it. The versions differ in other ways too, so all other messages must keep their reader.
+ * Restores a final collection or map that has elements in the message, but none in the payload. Jackson 2 fills such a field, and
+ * Jackson 3 skips it. The versions differ in other ways too, so only that field takes the value of Jackson 2.
  *
  * <p>It reads fields, because a getter can have side effects. It goes no deeper than the message, because a payload can be cyclic.
  */
 final class LostElements {
+    private static final Logger LOG = LoggerFactory.getLogger(LostElements.class);
+
     private LostElements() {}
 
-    /** Takes the result of the second reader only if the first has lost elements, and the second hasn't. */
+    /** Calls the second reader only if the first has lost elements. */
     static <T> ThrowingFunction<byte[], T> recovering(
             ThrowingFunction<byte[], T> first, ThrowingFunction<byte[], T> second, ObjectMapper mapper) {
         return json -> {
             T payload = first.apply(json);
             try {
-                JsonNode sent = mapper.readTree(json);
-                if (!areLost(sent, payload)) {
-                    return payload;
-                }
-                T other = second.apply(json);
-                return areLost(sent, other) ? payload : other;
-            } catch (RuntimeException refused) {
-                return payload;
+                restore(mapper.readTree(json), payload, SingletonSupplier.of(() -> second.apply(json)));
+            } catch (RuntimeException e) {
+                LOG.debug("Jackson 2 can't fill a collection that Jackson 3 has left empty: {}", Causes.rootType(e));
             }
+            return payload;
         };
     }
 
-    private static boolean areLost(JsonNode sent, @Nullable Object read) {
+    /** @param other the same place in the second reader's result; it throws if that result has another structure */
+    private static void restore(JsonNode sent, @Nullable Object read, Supplier<?> other) {
         if (sent.isEmpty() || read == null) {
-            return false;
-        } else if (read instanceof Object[] array) {
-            return IntStream.range(0, array.length).anyMatch(i -> areLost(sent.path(i), array[i]));
-        } else if (read instanceof Collection<?> elements) {
-            return areLost(sent, elements.toArray());
-        } else if (read instanceof Map<?, ?> map) {
-            return map.entrySet().stream()
-                    .anyMatch(entry -> areLost(sent.path(String.valueOf(entry.getKey())), entry.getValue()));
+            return;
         }
-        return sent.properties().stream()
-                .filter(property -> !property.getValue().isEmpty())
-                .anyMatch(property -> areLostInField(property.getValue(), read, property.getKey()));
+        if (read instanceof Object[] array) {
+            restore(sent, Arrays.asList(array), () -> Arrays.asList((Object[]) other.get()));
+        } else if (read instanceof List<?> list) {
+            // The indexes match only if the class has dropped no element.
+            if (list.size() == sent.size()) {
+                IntStream.range(0, list.size())
+                        .forEach(i -> restore(sent.path(i), list.get(i), () -> ((List<?>) other.get()).get(i)));
+            }
+        } else if (read instanceof Map<?, ?> map) {
+            map.forEach((key, value) -> restore(
+                    sent.path(String.valueOf(key)),
+                    value,
+                    () -> Objects.requireNonNull(((Map<?, ?>) other.get()).get(key))));
+        } else {
+            sent.properties().stream()
+                    .filter(property -> !property.getValue().isEmpty())
+                    .forEach(property -> ReflectionUtils.doWithFields(
+                            read.getClass(),
+                            field -> restoreField(property.getValue(), field, read, other),
+                            field -> isProperty(field, property.getKey())));
+        }
     }
 
-    private static boolean areLostInField(JsonNode sent, Object owner, String name) {
-        List<Field> fields = new ArrayList<>();
-        ReflectionUtils.doWithFields(
-                owner.getClass(),
-                fields::add,
-                field -> !Modifier.isStatic(field.getModifiers()) && OtherNaming.isSameName(field.getName(), name));
-        return fields.stream().filter(Field::trySetAccessible).anyMatch(field -> {
-            Object value = ReflectionUtils.getField(field, owner);
-            boolean skipped = Modifier.isFinal(field.getModifiers()) && value != null && ObjectUtils.isEmpty(value);
-            return skipped || areLost(sent, value);
-        });
+    private static boolean isProperty(Field field, String name) {
+        return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
+                && OtherNaming.isSameName(field.getName(), name)
+                && field.trySetAccessible();
+    }
+
+    private static void restoreField(JsonNode sent, Field field, Object owner, Supplier<?> otherOwner)
+            throws IllegalAccessException {
+        Object value = field.get(owner);
+        Supplier<?> other = () -> Objects.requireNonNull(ReflectionUtils.getField(field, otherOwner.get()));
+        if (value == null || !ObjectUtils.isEmpty(value)) {
+            restore(sent, value, other);
+        } else if (Modifier.isFinal(field.getModifiers()) && !owner.getClass().isRecord()) {
+            field.set(owner, other.get());
+        }
     }
 }

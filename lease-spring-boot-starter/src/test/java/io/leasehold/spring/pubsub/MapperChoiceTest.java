@@ -329,6 +329,16 @@ class MapperChoiceTest {
                 .containsExactly("a");
     }
 
+    @Test
+    void restoringElementsChangesNoOtherField() {
+        record Monthly(Instant placedAt, Month month, Basket basket) {}
+
+        Monthly monthly = readWithTime(Monthly.class, "'month':3,'basket':{'items':['a']}");
+
+        assertThat(monthly.basket().getItems()).containsExactly("a");
+        assertThat(monthly.month()).isEqualTo(Month.MARCH);
+    }
+
     private static <T> T readWithTime(Class<T> type, String fields) {
         return type.cast(read(
                 List.of(new ObjectMapper(), new JsonMapper()), type, "{'placedAt':'" + TIME + "'," + fields + "}"));
