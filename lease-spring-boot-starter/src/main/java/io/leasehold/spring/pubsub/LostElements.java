@@ -4,11 +4,13 @@ import io.leasehold.internal.Causes;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +23,7 @@ import tools.jackson.databind.ObjectMapper;
 
 /**
  * Restores a final collection or map that has elements in the message, but none in the payload. Jackson 2 fills such a field, and
- * Jackson 3 skips it. The versions differ in other ways too, so only that field takes the value of Jackson 2.
+ * Jackson 3 skips it. The versions differ in other ways too, so only these elements come from Jackson 2.
  *
  * <p>It reads fields, because a getter can have side effects. It goes no deeper than the message, because a payload can be cyclic.
  */
@@ -75,17 +77,31 @@ final class LostElements {
     private static boolean isProperty(Field field, String name) {
         return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
                 && OtherNaming.isSameName(field.getName(), name)
+                && !isConstructorParameter(field)
                 && field.trySetAccessible();
     }
 
-    private static void restoreField(JsonNode sent, Field field, Object owner, Supplier<?> otherOwner)
-            throws IllegalAccessException {
-        Object value = field.get(owner);
+    /** Jackson 3 may use that constructor although Jackson 2 doesn't, and it can sort or filter the elements. */
+    private static boolean isConstructorParameter(Field field) {
+        return !field.getDeclaringClass().isRecord()
+                && Stream.of(field.getDeclaringClass().getDeclaredConstructors())
+                        .flatMap(constructor -> Stream.of(constructor.getParameters()))
+                        .anyMatch(parameter -> parameter.getName().equals(field.getName()));
+    }
+
+    /** Fills the existing collection, because it may have a comparator or a view. */
+    @SuppressWarnings("unchecked")
+    private static void restoreField(JsonNode sent, Field field, Object owner, Supplier<?> otherOwner) {
+        Object value = ReflectionUtils.getField(field, owner);
         Supplier<?> other = () -> Objects.requireNonNull(ReflectionUtils.getField(field, otherOwner.get()));
-        if (value == null || !ObjectUtils.isEmpty(value)) {
+        boolean skipped =
+                Modifier.isFinal(field.getModifiers()) && !owner.getClass().isRecord() && ObjectUtils.isEmpty(value);
+        if (skipped && value instanceof Collection<?> elements) {
+            ((Collection<Object>) elements).addAll((Collection<?>) other.get());
+        } else if (skipped && value instanceof Map<?, ?> entries) {
+            ((Map<Object, Object>) entries).putAll((Map<?, ?>) other.get());
+        } else {
             restore(sent, value, other);
-        } else if (Modifier.isFinal(field.getModifiers()) && !owner.getClass().isRecord()) {
-            field.set(owner, other.get());
         }
     }
 }

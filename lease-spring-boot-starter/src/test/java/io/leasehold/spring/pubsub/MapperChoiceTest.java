@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -135,6 +136,23 @@ class MapperChoiceTest {
     static final class Sparse extends DatedBasket {
         public String getFirst() {
             return getItems().get(0);
+        }
+    }
+
+    static final class WithHeaders extends DatedBasket {
+        public final Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    }
+
+    public static final class Filtering extends DatedBasket {
+        public final List<String> tags;
+
+        public Filtering() {
+            this(List.of());
+        }
+
+        public Filtering(List<String> tags) {
+            this.tags = new ArrayList<>(tags);
+            this.tags.removeIf(String::isBlank);
         }
     }
 
@@ -337,6 +355,19 @@ class MapperChoiceTest {
 
         assertThat(monthly.basket().getItems()).containsExactly("a");
         assertThat(monthly.month()).isEqualTo(Month.MARCH);
+    }
+
+    @Test
+    void aRestoredMapKeepsItsComparator() {
+        assertThat(readWithTime(WithHeaders.class, "'headers':{'key':'a'}")
+                        .headers
+                        .get("KEY"))
+                .isEqualTo("a");
+    }
+
+    @Test
+    void elementsThatAConstructorHasDroppedAreNotRestored() {
+        assertThat(readWithTime(Filtering.class, "'tags':[' ']").tags).isEmpty();
     }
 
     private static <T> T readWithTime(Class<T> type, String fields) {
