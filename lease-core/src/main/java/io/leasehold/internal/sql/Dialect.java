@@ -254,6 +254,11 @@ public abstract class Dialect {
         return null;
     }
 
+    /** Whether the open transaction may silently overwrite later commits that it can't read. */
+    public boolean mayHaveSnapshot(Connection transaction) throws SQLException {
+        return false;
+    }
+
     // For subclasses.
 
     static String productOf(Connection connection) throws SQLException {

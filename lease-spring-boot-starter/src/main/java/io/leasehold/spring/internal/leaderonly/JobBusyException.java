@@ -15,7 +15,8 @@ public final class JobBusyException extends IllegalStateException {
         super(
                 "The job " + job
                         + " is still running. A caller waits with a database connection for only 45 seconds, and"
-                        + " such callers may take only a third of the pool. Call the job outside the transaction, or make it @Async");
+                        + " such callers may take only a third of the pool. On MySQL and MariaDB, it waits for only a"
+                        + " second if it has used a table at repeatable read. Call the job outside the transaction, or make it @Async");
         this.endOfRun = endOfRun;
     }
 

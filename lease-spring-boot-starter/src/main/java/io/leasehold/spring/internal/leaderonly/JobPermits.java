@@ -5,6 +5,7 @@ import io.leasehold.internal.term.Terms;
 import io.leasehold.internal.transaction.HeldConnections;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.transaction.Snapshots;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.LeaderContext;
 import java.time.Duration;
@@ -103,7 +104,7 @@ final class JobPermits {
                         term,
                         method);
                 await(CompletableFuture.anyOf(granted, ended));
-            } else if (limited && nested && !granted.isDone()) {
+            } else if (limited && nested && !granted.isDone() && !mayReadOldSnapshot()) {
                 // The running job, the lease and the requests keep two thirds of the pool.
                 int allowed = ThreadTransaction.poolSize() / 3;
                 if (longWaits.getAndUpdate(count -> count < allowed ? count + 1 : count) < allowed) {
@@ -115,6 +116,11 @@ final class JobPermits {
                 }
             }
             return granted.isDone() && term.isHeld();
+        }
+
+        /** The job would then miss the rows of the running call, and repeat its work. */
+        private boolean mayReadOldSnapshot() {
+            return ThreadTransaction.HAS_JDBC && Snapshots.mayHideCommitsFrom(method.method(), method.type());
         }
 
         /** Completes when the running call or the term has ended. */

@@ -110,7 +110,7 @@ public final class JobCluster implements AutoCloseable {
     }
 
     /** Lets no wait of the instances that start later end by itself. */
-    void stopLeaseClocks() {
+    public void stopLeaseClocks() {
         leaseClocks = TestClock::stopped;
     }
 
