@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
+import io.leasehold.Lease;
 import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderOnly;
@@ -22,6 +23,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -56,13 +58,7 @@ class BusyJobTest {
         String topic = "orders-" + UUID.randomUUID();
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         try (JobCluster cluster = new JobCluster()) {
-            cluster.set(
-                    "topic=" + topic,
-                    "spring.kafka.bootstrap-servers=" + KAFKA.address(),
-                    "spring.kafka.listener.concurrency=" + threads,
-                    "spring.kafka.listener.poll-timeout=200ms",
-                    "spring.kafka.consumer.fetch-max-wait=50ms",
-                    "spring.kafka.consumer.auto-offset-reset=earliest");
+            configure(cluster, topic, threads);
             ApplicationContext context = cluster.lead("01 00:00", Job.class, Orders.class, Seen.class)
                     .context();
             Seen seen = context.getBean(Seen.class);
@@ -88,6 +84,46 @@ class BusyJobTest {
 
             await().untilAsserted(() -> assertThat(seen.done).hasSize(PARTITIONS));
         }
+    }
+
+    @Test
+    void aShutdownLeavesTheWaitingRecordsToTheNextLeader() {
+        String topic = "orders-" + UUID.randomUUID();
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        try (JobCluster cluster = new JobCluster()) {
+            configure(cluster, topic, PARTITIONS);
+            JobCluster.Instance leader = cluster.lead("01 00:00", Job.class, Orders.class, Seen.class);
+            Seen seen = leader.context().getBean(Seen.class);
+            Lease term = leader.lease().current().orElseThrow();
+            cluster.inEachRun(end::join);
+            Workers.SHARED.execute(leader.context().getBean("job", Runnable.class));
+            await().until(() -> cluster.attempts().size() == 1);
+            CompletableFuture<Void> stopped;
+            try {
+                publishToEachPartition(topic);
+                await().until(() -> seen.failures.get() >= PARTITIONS - 3);
+                stopped = CompletableFuture.runAsync(leader::stop, Workers.SHARED);
+                await().until(term::isSurrendering);
+            } finally {
+                end.complete(true);
+            }
+            stopped.join();
+            assertThat(cluster.runs()).hasSize(1);
+
+            cluster.lead("01 00:01", Job.class, Orders.class, Seen.class);
+
+            await().untilAsserted(() -> assertThat(cluster.runs()).hasSize(1 + PARTITIONS));
+        }
+    }
+
+    private static void configure(JobCluster cluster, String topic, int threads) {
+        cluster.set(
+                "topic=" + topic,
+                "spring.kafka.bootstrap-servers=" + KAFKA.address(),
+                "spring.kafka.listener.concurrency=" + threads,
+                "spring.kafka.listener.poll-timeout=200ms",
+                "spring.kafka.consumer.fetch-max-wait=50ms",
+                "spring.kafka.consumer.auto-offset-reset=earliest");
     }
 
     private static void publishToEachPartition(String topic) {

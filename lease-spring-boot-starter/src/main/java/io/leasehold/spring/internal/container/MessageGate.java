@@ -79,8 +79,11 @@ public final class MessageGate {
         boolean begun = false;
         try {
             Group current = group;
-            if (current != null && !current.admission().beginMessage(FAILURE.get() == null, subject)) {
-                refuse(current, containerRunning);
+            if (current != null) {
+                if (!current.admission().beginMessage(FAILURE.get() == null, subject)) {
+                    refuse(current, containerRunning);
+                }
+                LeaderContext.markAsMessage();
             }
             refusing.set(false);
             begun = true;

@@ -113,6 +113,10 @@ final class JobPermits {
                     } finally {
                         longWaits.decrementAndGet();
                     }
+                    // Another run would delay the hand-over. The message rolls back, and goes to the next leader.
+                    if (context.isInMessageOfEndingTerm() && ThreadTransaction.isActive()) {
+                        return false;
+                    }
                 }
             }
             return granted.isDone() && term.isHeld();

@@ -23,6 +23,7 @@ public final class LeaderContext {
             TermWork of,
             boolean late,
             boolean queued,
+            boolean isMessage,
             RunningCalls.Call call,
             @Nullable Work outer) {}
 
@@ -67,6 +68,16 @@ public final class LeaderContext {
         for (Work each = work; each != null; each = each.outer) {
             if (each == other.work) {
                 return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether this is part of a message whose term is ending, so that a failure leaves it to the next leader. */
+    public boolean isInMessageOfEndingTerm() {
+        for (Work each = work; each != null && !each.queued; each = each.outer) {
+            if (each.isMessage) {
+                return each.of.term().isSurrendering();
             }
         }
         return false;
@@ -126,7 +137,13 @@ public final class LeaderContext {
 
     /** Begins a message or a call. {@link #exit()} must follow on the same thread. */
     static void enter(TermWork of, boolean late, boolean queued, RunningCalls.Call call) {
-        setWork(new Work(of, late, queued || current().wasQueued(), call, current().work));
+        setWork(new Work(of, late, queued || current().wasQueued(), false, call, current().work));
+    }
+
+    /** Marks the work that has just begun as a message. */
+    public static void markAsMessage() {
+        Work begun = Objects.requireNonNull(current().work);
+        setWork(new Work(begun.of, begun.late, begun.queued, true, begun.call, begun.outer));
     }
 
     public static void exit() {

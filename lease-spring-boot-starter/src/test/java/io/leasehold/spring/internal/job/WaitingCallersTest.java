@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.leasehold.Lease;
 import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
@@ -216,6 +217,29 @@ class WaitingCallersTest {
         assertThat(cluster.attempts()).hasSize(1 + served);
         assertThat(calls.stream().filter(each -> catchThrowable(each::get) != null))
                 .hasSize(nested ? callers - served : 0);
+    }
+
+    /** No broker would give such a call to the next leader. */
+    @Test
+    void aWaitingCallOutsideAMessageStillRunsDuringAHandOver() throws Exception {
+        try (JobCluster other = new JobCluster()) {
+            other.stopLeaseClocks();
+            JobCluster.Instance stopping = other.lead("01 01:30", OverlapTest.Cron.class, Service.class);
+            Runnable busy = stopping.context().getBean("job", Runnable.class);
+            Service caller = stopping.context().getBean(Service.class);
+            Lease term = stopping.lease().current().orElseThrow();
+            other.inEachRun(() -> await().until(term::isSurrendering));
+            Future<Boolean> first = start(busy);
+            await().until(() -> other.attempts().size() == 1);
+            Future<Boolean> second =
+                    WaitingCall.afterFirstSecond(stopping.context(), () -> caller.onLeader(() -> caller.write(busy)));
+
+            stopping.rest();
+
+            first.get();
+            second.get();
+            assertThat(other.runs()).hasSize(2);
+        }
     }
 
     @Test
