@@ -20,6 +20,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -202,6 +203,23 @@ class ForEachOverlapTest {
         second.result.get();
 
         assertThat(calls).hasSize(16).doesNotHaveDuplicates();
+    }
+
+    /** Otherwise the older value would win, or the callers' transactions would lock their rows in opposite orders. */
+    @ParameterizedTest
+    @ValueSource(strings = {"a b", "a b a", "a b b"})
+    void callsWithDifferentValuesVisitThePartitionsInOneOrder(String values) throws Exception {
+        List<String> tables =
+                Stream.of(values.split(" ", -1)).map(String::intern).toList();
+        List<Caller> callers = tables.stream().map(this::sendInBackground).toList();
+        assertThat(calls).containsExactly("a0");
+
+        proceed.complete(true);
+        for (Caller caller : callers) {
+            caller.result.get();
+        }
+
+        assertThat(calls).hasSize(8 * tables.size());
     }
 
     @ParameterizedTest

@@ -82,6 +82,11 @@ final class ActionTurns {
         return first(action).isPresent();
     }
 
+    /** Whether the action's code is running or waiting with other values. */
+    boolean hasVariantOf(ActionId action) {
+        return queue.stream().anyMatch(turn -> turn.action.code().equals(action.code()) && !turn.action.equals(action));
+    }
+
     private Optional<Turn> first(ActionId action) {
         return queue.stream()
                 .filter(turn -> turn.action.code().equals(action.code()))

@@ -15,11 +15,16 @@ public final class ForEach {
     /** By the code of an action, the partition for which an executor has refused it. */
     private final Map<List<Object>, Integer> refusedAt = new ConcurrentHashMap<>();
 
-    /** The busy partitions come last, so that a wait for one of them doesn't delay the others. */
+    /**
+     * The busy partitions come last, so that a wait for one of them doesn't delay the others. Calls with different values
+     * keep one order instead. Otherwise the older value could win, or their transactions could deadlock.
+     */
     public void run(List<OwnedPartition> held, ActionId id, Consumer<Partition> action) {
         List<OwnedPartition> inTurn = new ArrayList<>();
         List<OwnedPartition> busy = new ArrayList<>();
-        held.forEach(partition -> (partition.isBusyWith(id) ? busy : inTurn).add(partition));
+        boolean mayOvertake =
+                held.stream().noneMatch(partition -> partition.turns().hasVariantOf(id));
+        held.forEach(partition -> (mayOvertake && partition.turns().isBusyWith(id) ? busy : inTurn).add(partition));
         inTurn.addAll(busy);
         long calledNs = held.isEmpty() ? 0 : held.get(0).nowNs();
         Throwable failure = null;

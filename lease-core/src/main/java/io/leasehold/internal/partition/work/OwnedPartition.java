@@ -249,8 +249,8 @@ public final class OwnedPartition {
         return context.nowNs();
     }
 
-    boolean isBusyWith(ActionId id) {
-        return turns.isBusyWith(id);
+    ActionTurns turns() {
+        return turns;
     }
 
     private void runAction(Consumer<Partition> action) {
