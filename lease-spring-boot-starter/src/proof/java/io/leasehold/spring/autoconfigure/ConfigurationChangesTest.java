@@ -187,6 +187,32 @@ class ConfigurationChangesTest {
         await().untilAsserted(() -> assertThat(log).contains(text));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "'', leases.orders= leases.reports=",
+        "'', file.path=$DIR/orders/below",
+        "state.path=$DIR/s, state.path=$DIR/s leases.orders="
+    })
+    void aTestLeadsInADirectoryBelowThatOfAnotherTest(String first, String second, CapturedOutput log)
+            throws Exception {
+        instances.markAsTests();
+        lead("file", first);
+
+        lead("file", second);
+
+        assertThat(log.getAll().lines()).anyMatch(line -> line.contains("WARN") && line.contains("already exists"));
+    }
+
+    @Test
+    void aTestStartsInADirectoryAboveThatOfAnotherTestAndLogsWhyItCannotLead(CapturedOutput log) throws Exception {
+        instances.markAsTests();
+        lead("file", "file.path=$DIR leases.orders=");
+
+        instances.start("file", "file.path=$DIR");
+
+        await().untilAsserted(() -> assertThat(log).contains("already exists", "has no marker, but holds orders"));
+    }
+
     private void verify(Change change, CapturedOutput log) throws Exception {
         var old = lead(change.store, change.before);
         String text = instances.resolve(change.text);

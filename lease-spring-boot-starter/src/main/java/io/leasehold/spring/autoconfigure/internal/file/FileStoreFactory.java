@@ -47,7 +47,7 @@ public final class FileStoreFactory implements StoreFactory {
     public LeaseStore leaseStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
         if (paths.isLeaseSet() && !isLeaseInMemory(paths)) {
-            paths.requireLeaseInPlace();
+            onlyWarnInTest(paths::requireLeaseInPlace);
         }
         return furtherLeaseStore(settings);
     }
@@ -65,7 +65,7 @@ public final class FileStoreFactory implements StoreFactory {
     public StateStore stateStore(LeaseSettings settings) {
         LeasePaths paths = paths(settings);
         if (!isStateInMemory(paths)) {
-            paths.requireStateInPlace();
+            onlyWarnInTest(paths::requireStateInPlace);
         } else if (!paths.isOfInstance()) {
             String remedy = paths.isStateSet() && !inTest
                     ? ". Its checkpoints aren't stored. Unless this is a test, mount the volume, and remove spring-test from"
@@ -103,6 +103,18 @@ public final class FileStoreFactory implements StoreFactory {
     @Override
     public Optional<StateStore> findStateStore(LeaseSettings settings) {
         return find("state", settings.name()).map(path -> FileStores.state(path, settings.name(), EXISTING));
+    }
+
+    /** Tests with different configurations may share a directory. */
+    private void onlyWarnInTest(Runnable check) {
+        try {
+            check.run();
+        } catch (LeaseConfigurationException e) {
+            if (!inTest) {
+                throw e;
+            }
+            LOG.warn("{}", e.getMessage());
+        }
     }
 
     private Optional<Path> find(String kind, String name) {
