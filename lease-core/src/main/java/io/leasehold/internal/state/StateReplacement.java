@@ -3,9 +3,7 @@ package io.leasehold.internal.state;
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.term.StateOwner;
-import io.leasehold.state.StateStoreException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,29 +24,30 @@ final class StateReplacement {
     }
 
     /**
-     * Ends the term, and returns when the change is durable.
+     * Ends the term, and returns when the change is durable. An interrupt doesn't end the wait for the work, because the
+     * term would have ended for nothing.
      *
      * @param beforeWrite supplies the result once the work has stopped; if it throws, nothing is written
      */
     <T> T run(StateChange change, Supplier<T> beforeWrite) {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
+        boolean interrupted = false;
         try {
             if (!pending.compareAndSet(null, stopped) || !term.drain(SurrenderReason.STATE_CHANGED)) {
                 throw refused("the term is already ending");
             }
-            CompletableFuture.anyOf(stopped, term.whenEnded()).get();
+            CompletableFuture.anyOf(stopped, term.whenEnded()).join();
+            interrupted = Thread.interrupted();
             if (!stopped.isDone()) {
                 throw refused("the term ended before the leader's work had stopped");
             }
             T result = beforeWrite.get();
             committer.commit(change, true);
             return result;
-        } catch (ExecutionException e) {
-            throw new StateStoreException(term + ": the state was not replaced", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new StateStoreException(term + ": interrupted; the state was not replaced", e);
         } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
             if (pending.compareAndSet(stopped, null)) {
                 // A finished verification wakes the election, which then releases the lease.
                 long unused = committer.requestVerification();

@@ -98,6 +98,20 @@ class StateReplacementTest {
     }
 
     @Test
+    void anInterruptIsDeferredUntilTheCheckpointIsSet() throws Exception {
+        Future<?> set = whileWorking(() -> {
+            Thread.currentThread().interrupt();
+            lease.setCheckpoints(IMPORTED, Map.of());
+            assertThat(Thread.interrupted()).isTrue();
+        });
+        workStopped.complete(null);
+
+        set.get();
+        await().until(this::leadsAgain);
+        assertThat(lease.state().entries()).isEqualTo(IMPORTED);
+    }
+
+    @Test
     void theExpectedValueIsComparedAfterTheWorkHasStopped() {
         Future<?> set = whileWorking(() -> {
             lease.state().commit("last", "6");
