@@ -7,6 +7,7 @@ import org.springframework.core.io.buffer.DataBufferLimitException;
 import org.springframework.core.io.buffer.DataBufferUtils;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.server.reactive.ServerHttpRequest;
@@ -52,8 +53,12 @@ final class ReactiveRequestFilter implements WebFilter {
                     route.checkQuery(request.getQueryParams().keySet());
                     return checked(request, route.rules(), bytes);
                 }))
-                .flatMap(checked ->
-                        chain.filter(exchange.mutate().request(checked).build()))
+                .flatMap(checked -> {
+                    Mono<Void> operation =
+                            chain.filter(exchange.mutate().request(checked).build());
+                    // A client that gives up would interrupt a change halfway. cache() ignores the cancellation.
+                    return HttpMethod.GET.equals(request.getMethod()) ? operation : operation.cache();
+                })
                 .onErrorMap(ReactiveRequestFilter::exceedsCodecs, ReactiveRequestFilter::tooLargeForCodecs)
                 .onErrorResume(RefusedRequestException.class, e -> refuse(exchange.getResponse(), e));
     }

@@ -3,20 +3,34 @@ package io.leasehold.spring.endpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.Gate;
 import io.leasehold.partition.Partition;
 import io.leasehold.spring.support.PartitionedApplication;
 import io.leasehold.spring.support.PartitionedApplication.Work;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.reactor.netty.NettyReactiveWebServerFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.web.server.ServerWebExchange;
+import org.springframework.web.server.WebFilter;
+import org.springframework.web.server.WebFilterChain;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.SignalType;
 
 /** What operators see of partitions, and can do to their checkpoints, over HTTP. */
 @Tag("slow")
@@ -59,6 +73,50 @@ class PartitionEndpointTest {
             assertThat(owner.get(FIRST).body()).isEqualTo("{}");
             assertThat(owner.get("/leasestate/feeds/1").body()).isEqualTo("{\"last\":\"17\"}");
             assertThat(output).doesNotContain("confidential");
+        }
+    }
+
+    /** Reports when the server has given up a request. */
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    static class Cancellations implements WebFilter {
+        final CompletableFuture<SignalType> first = new CompletableFuture<>();
+
+        /** Tomcat wouldn't notice the closed connection. */
+        @Bean
+        static NettyReactiveWebServerFactory netty() {
+            return new NettyReactiveWebServerFactory();
+        }
+
+        @Override
+        public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
+            return chain.filter(exchange).doFinally(first::complete);
+        }
+    }
+
+    @Test
+    void onWebFluxAnOperationGoesOnAfterItsClientHasGivenUp() throws Exception {
+        Work work = new Work();
+        try (PartitionedApplication owner = PartitionedApplication.start(
+                        database,
+                        work,
+                        WRITABLE,
+                        "spring.main.web-application-type=reactive",
+                        "spring.main.sources=" + Cancellations.class.getName());
+                Gate stopping = new Gate()) {
+            owner.awaitHeld(2);
+            work.onEnd = partition -> stopping.pass();
+            try (Socket client = new Socket(InetAddress.getLoopbackAddress(), owner.port())) {
+                String request = "POST /actuator" + FIRST + "/entries HTTP/1.1\r\nHost: localhost\r\n"
+                        + "Content-Type: application/json\r\nContent-Length: 12\r\n\r\n{\"last\":\"1\"}";
+                client.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+                stopping.awaitReached();
+            }
+            await().untilAsserted(() -> assertThat(owner.context().getBean(Cancellations.class).first)
+                    .isCompletedWithValue(SignalType.CANCEL));
+
+            stopping.open();
+
+            await().until(() -> owner.partitions().checkpoints(0).equals(Map.of("last", "1")));
         }
     }
 
