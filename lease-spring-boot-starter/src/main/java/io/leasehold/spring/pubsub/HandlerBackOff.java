@@ -115,7 +115,8 @@ final class HandlerBackOff {
             failing.add(id);
         }
         // With a tiny prefetch, a few bad messages would keep all good ones out.
-        if (!isActive() && failing.size() >= (prefetch.getAsLong() < OUTAGE ? OUTAGE : 2)) {
+        int messagesToBegin = prefetch.getAsLong() < OUTAGE ? OUTAGE : 2;
+        if (!isActive() && failing.size() >= messagesToBegin) {
             sinceNs = nowNs;
             pauseNs = Math.max(1, lease.settings().retryDelay().toNanos());
         }
@@ -130,14 +131,17 @@ final class HandlerBackOff {
         if (held.size() == 1) {
             retryAfter(pauseNs);
         }
-        // A small prefetch gets a shorter pause, so that it passes bad messages equally fast. Saved attempts are not
-        // hurried.
-        if (isFull()
-                && held.size() < Subscription.DEFAULT_PREFETCH
-                && (attemptOf(leastTried()) < OWN_ATTEMPTS || !expectsOffer())) {
+        // A small prefetch gets a shorter pause, so that it passes bad messages equally fast.
+        boolean fillsSmallPrefetch = isFull() && held.size() < Subscription.DEFAULT_PREFETCH;
+        if (fillsSmallPrefetch && !hasOnlySavedAttempts()) {
             long shareNs = longestPauseNs() / Subscription.DEFAULT_PREFETCH * held.size();
             retryAfter(Math.min(shareNs, dueNs - runtime.nowNs()));
         }
+    }
+
+    /** Whether the remaining attempts of all held messages are meant for the next leader. */
+    private boolean hasOnlySavedAttempts() {
+        return attemptOf(leastTried()) >= OWN_ATTEMPTS && expectsOffer();
     }
 
     /** Whether the held messages keep all new ones out. */
@@ -166,20 +170,30 @@ final class HandlerBackOff {
         }
         lastFailingNs = runtime.nowNs();
         pauseNs = Math.min(2 * pauseNs, longestPauseNs());
-        BasicAcknowledgeablePubsubMessage leastTried = leastTried();
-        if (attemptOf(leastTried) == 0 || !expectsOffer()) {
+        int fewestAttempts = attemptOf(leastTried());
+        boolean hasDeadLetterPolicy = fewestAttempts != 0;
+        boolean needsRoom = isFull() && !failsBeyondPrefetch();
+        if (!hasDeadLetterPolicy || !expectsOffer()) {
             nackAll();
-        } else if (attemptOf(leastTried) < OWN_ATTEMPTS || isLateRetryDue() || (isFull() && !failsBeyondPrefetch())) {
-            // Once only last attempts are left, one message gives up all of its own, and frees its place for good.
-            BasicAcknowledgeablePubsubMessage next = attemptOf(leastTried) > OWN_ATTEMPTS
-                    ? Collections.max(held, Comparator.comparingInt(HandlerBackOff::attemptOf))
-                    : leastTried;
+        } else if (fewestAttempts < OWN_ATTEMPTS || isLateRetryDue() || needsRoom) {
+            BasicAcknowledgeablePubsubMessage next = nextToRetry();
             held.remove(next);
             Future<Void> unused = next.nack();
         }
         if (!held.isEmpty()) {
             retryAfter(pauseNs);
         }
+    }
+
+    /**
+     * The message with the fewest attempts. Once all have had four, it is the one with the most, so that only one
+     * message goes to the dead-letter topic to make room.
+     */
+    private BasicAcknowledgeablePubsubMessage nextToRetry() {
+        BasicAcknowledgeablePubsubMessage leastTried = leastTried();
+        return attemptOf(leastTried) > OWN_ATTEMPTS
+                ? Collections.max(held, Comparator.comparingInt(HandlerBackOff::attemptOf))
+                : leastTried;
     }
 
     /** Too few messages never move the lease. To notice a recovery, one of them uses its fourth attempt after each ttl. */
