@@ -5,7 +5,6 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.InFlight;
 import io.leasehold.internal.RunningCalls;
-import io.leasehold.spring.internal.leaderonly.JobBusyException;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.work.LeaderContext;
@@ -101,7 +100,6 @@ public final class MessageGate {
      * @param admit calls {@link #enter}, and reports a refusal in the container's own way
      */
     public void refuseIfTermEnded(Throwable failure, Runnable admit) {
-        JobBusyException.awaitJobOf(failure);
         Group current = group;
         if (current != null && current.admission().isEnding()) {
             FAILURE.set(failure);

@@ -22,9 +22,9 @@ public final class JobBusyException extends IllegalStateException {
 
     /**
      * Waits for the job that has failed a message, now that the message's connection is back in the pool. Otherwise the
-     * container would use up its retries during one run, and drop the message.
+     * container would use up its retries during one run, and drop the message. Blocks until that run or the term has ended.
      */
-    public static void awaitJobOf(Throwable failure) {
+    public static void awaitEndOfBusyJob(Throwable failure) {
         for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof JobBusyException busy && !ThreadTransaction.holdsConnection()) {
                 try {
