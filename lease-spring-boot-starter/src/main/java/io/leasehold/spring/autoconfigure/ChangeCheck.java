@@ -11,6 +11,8 @@ import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -54,24 +56,23 @@ record ChangeCheck(
         if (!isNew && holder != null && !holder.startsWith(settings.holderPrefix())) {
             return;
         }
-        if (!isInFiles()) {
-            report(name, isNew, true, () -> former(files, settings, "in files", "Set lease.store=file"));
+        for (Former former : findUnderSameName(settings, store)) {
+            if (former.holder != null) {
+                LeaseConfigurationException conflict = conflict(name, former, "give the newer lease another name.");
+                if (isNew && !isTest) {
+                    throw conflict;
+                }
+                LOG.warn("{}", conflict.getMessage());
+            } else if (isNew) {
+                warnOfEmptyState(name, former);
+            }
         }
-        if (properties.isPartitioned(name)) {
-            String remedy = "Remove lease.leases." + name + ".partitions";
-            report(name, isNew, true, () -> former(leases, settings.named(name), "without partitions", remedy));
-        } else {
-            report(name, isNew, true, () -> withPartitions(settings, store));
-        }
-        String unlisted = defaultName;
-        if (isNew && unlisted != null && !isConfigured(unlisted)) {
-            String remedy = "Add lease.leases." + unlisted;
-            // A profile with other work and its own leases inherits the name too, so this is only a warning.
-            report(
-                    name,
-                    isNew,
-                    false,
-                    () -> former(leases, settings.named(unlisted), "that lease.leases omits", remedy));
+        // A profile with other work and its own leases inherits the default name too, so this is only a warning.
+        Former unlisted = isNew ? search(name, () -> unlisted(settings)).orElse(null) : null;
+        if (unlisted != null && unlisted.holder != null) {
+            LOG.warn("{}", conflict(name, unlisted, "ignore this warning.").getMessage());
+        } else if (unlisted != null) {
+            warnOfEmptyState(name, unlisted);
         }
     }
 
@@ -114,37 +115,56 @@ record ChangeCheck(
         return properties.isPartitioned(base) ? base : settings.name();
     }
 
-    /** @param isSameWork whether the former lease has this lease's name, and so covers the same work */
-    private void report(String name, boolean isNew, boolean isSameWork, Callable<Optional<Former>> search) {
-        Former former;
+    private static LeaseConfigurationException conflict(String name, Former former, String ifOtherWork) {
+        return new LeaseConfigurationException(
+                former.holder + " still holds " + former.description + ". This instance's lease '" + name
+                        + "' is a separate one, so both instances can work at once.",
+                former.remedy
+                        + " to keep using that lease. If the change is intended, stop all instances first, and wait"
+                        + " for a ttl if one was killed. If the two instances do different work, " + ifOtherWork
+                        + MANUAL);
+    }
+
+    private static void warnOfEmptyState(String name, Former former) {
+        LOG.warn(
+                "Lease {} is new, and no checkpoints are copied from {}. {} to keep using that lease.{}",
+                name,
+                former.description,
+                former.remedy,
+                MANUAL);
+    }
+
+    private List<Former> findUnderSameName(LeaseSettings settings, LeaseStore store) {
+        String name = configuredName(settings);
+        List<Former> found = new ArrayList<>();
+        if (!isInFiles()) {
+            search(name, () -> former(files, settings, "in files", "Set lease.store=file"))
+                    .ifPresent(found::add);
+        }
+        if (properties.isPartitioned(name)) {
+            String remedy = "Remove lease.leases." + name + ".partitions";
+            search(name, () -> former(leases, settings.named(name), "without partitions", remedy))
+                    .ifPresent(found::add);
+        } else {
+            search(name, () -> withPartitions(settings, store)).ifPresent(found::add);
+        }
+        return found;
+    }
+
+    private Optional<Former> unlisted(LeaseSettings settings) throws LeaseStoreException {
+        String name = defaultName;
+        return name == null || isConfigured(name)
+                ? Optional.empty()
+                : former(leases, settings.named(name), "that lease.leases omits", "Add lease.leases." + name);
+    }
+
+    private static Optional<Former> search(String name, Callable<Optional<Former>> lookup) {
         try {
-            former = search.call().orElse(null);
+            return lookup.call();
         } catch (Exception e) {
             // The store may grant access only to the configured names.
             LOG.debug("Lease {}: can't look for the lease of an earlier configuration", name, e);
-            return;
-        }
-        if (former == null) {
-            return;
-        }
-        String remedy = former.remedy + " to keep using that lease.";
-        if (former.holder != null) {
-            String problem = former.holder + " still holds " + former.description + ". This instance's lease '" + name
-                    + "' is a separate one, so both instances can work at once.";
-            String action = remedy + " If the change is intended, stop all instances first, and wait for a ttl if one"
-                    + " was killed. If the two instances do different work, "
-                    + (isSameWork ? "give the newer lease another name." : "ignore this warning.") + MANUAL;
-            if (!isTest && isNew && isSameWork) {
-                throw new LeaseConfigurationException(problem, action);
-            }
-            LOG.warn("{} {}", problem, action);
-        } else if (isNew) {
-            LOG.warn(
-                    "Lease {} is new, and no checkpoints are copied from {}. {}{}",
-                    name,
-                    former.description,
-                    remedy,
-                    MANUAL);
+            return Optional.empty();
         }
     }
 
