@@ -49,12 +49,12 @@ record LeaderAction(LeaderLifecycle lifecycle, String target, Posted posted) {
         Reply reply = operations().run(job, time == null ? null : parse(time));
         JobRun run = reply.run();
         return switch (run.outcome()) {
-            case STARTED -> Answer.accepted(job + " runs for " + run.time() + reply.remark(), lifecycle.lease());
+            case STARTED -> Answer.accepted(reply.withRemark(job + " runs for " + run.time()), lifecycle.lease());
             case ALREADY_RUNNING -> Answer.of(job + " is already running, so nothing was started", lifecycle.lease());
             case ALREADY_COMPLETED ->
                 Answer.of(
-                        job + " has already completed for " + run.time() + " or a later time, so nothing was started"
-                                + reply.remark(),
+                        reply.withRemark(job + " has already completed for " + run.time()
+                                + " or a later time, so nothing was started"),
                         lifecycle.lease());
         };
     }

@@ -53,12 +53,11 @@ public final class WorkOperations {
         LeaseJobs.Reply reply = job.request(term, asOf);
         JobRun run = reply.run();
         LOG.info(
-                "{}: an operator has requested a run of the job {} for {}: {}{}",
+                "{}: an operator has requested a run of the job {} for {}: {}",
                 term,
                 name,
                 run.time(),
-                run.outcome(),
-                reply.remark());
+                reply.withRemark(run.outcome().name()));
         return reply;
     }
 

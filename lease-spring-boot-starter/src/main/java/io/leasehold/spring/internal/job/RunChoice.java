@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The run that answers an operator's request.
  *
  * @param request null if the job has already completed for the requested time
- * @param remark further sentences for the operator, each after a period; may be empty
+ * @param remark further sentences for the operator; may be empty
  */
 record RunChoice(Instant time, @Nullable Request request, String remark) {
     private static final int NAMED_TIMES = 10;
@@ -34,7 +34,7 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
         boolean served = asOf != null && record.hasServed(asOf);
         Instant committed = record.committedFailure();
         if (committed != null && !(isScheduled && until.isAfter(committed))) {
-            String remark = ". Its failed run for " + committed + " had committed its transaction";
+            String remark = "Its failed run for " + committed + " had committed its transaction";
             return served || committed.isAfter(until)
                     ? new RunChoice(until, null, remark + ". To repeat that run, post the current time")
                     : new RunChoice(
@@ -62,7 +62,7 @@ record RunChoice(Instant time, @Nullable Request request, String remark) {
                 .toList();
         return times.isEmpty()
                 ? ""
-                : ". It skips the failed or missed times " + times.subList(0, Math.min(times.size(), NAMED_TIMES))
+                : "It skips the failed or missed times " + times.subList(0, Math.min(times.size(), NAMED_TIMES))
                         + (times.size() > NAMED_TIMES ? " and later ones" : "")
                         + ", which can't be made up for once this run has completed";
     }

@@ -53,9 +53,13 @@ public final class LeaseJobs {
     /**
      * The answer to a request.
      *
-     * @param remark further sentences for the operator, each after a period; may be empty
+     * @param remark further sentences for the operator; may be empty
      */
-    public record Reply(JobRun run, String remark) {}
+    public record Reply(JobRun run, String remark) {
+        public String withRemark(String sentence) {
+            return remark.isEmpty() ? sentence : sentence + ". " + remark;
+        }
+    }
 
     /**
      * What a {@link JobStatus} lacks.
