@@ -13,25 +13,19 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.container.ManagedLease;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.FunctionTimer;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import java.time.Duration;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Registers the gauges and counters of leases with any number of registries. The timers of operations come from
@@ -53,10 +47,8 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
 
     private final Supplier<Stream<LeaderLifecycle>> leases;
     private final Supplier<Stream<Partitions>> partitioned;
-    private final Set<MeterRegistry> registries = ConcurrentHashMap.newKeySet();
+    private final Set<MeterGroup<?>> groups = ConcurrentHashMap.newKeySet();
     private final Set<ProblemGauges> problems = ConcurrentHashMap.newKeySet();
-    /** Compares by identity, because meters with the same name and tags are equal even if their leases differ. */
-    private final Set<Meter> meters = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
     /** The suppliers are called only by {@link #bindTo}, because they can create beans. */
     LeaseMetrics(Supplier<Stream<LeaderLifecycle>> leases, Supplier<Stream<Partitions>> partitioned) {
@@ -66,233 +58,180 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        registries.add(registry);
         // Partitions come first, so that a lease of the same name keeps its gauges.
         partitioned.get().forEach(partitions -> bind(partitions, registry));
-        leases.get().forEach(lease -> {
-            LeaseBinding binding = new LeaseBinding(registry, lease);
-            binding.bindLease();
-            binding.bindListeners();
-            binding.bindCounts();
-            binding.bindRenewals();
+        leases.get().forEach(lifecycle -> {
+            String name = lifecycle.lease().settings().name();
+            MeterGroup<LeaderLease> meters = group(registry, name, lifecycle.lease());
+            bindLease(meters, ManagedLease.ACCESSOR.get(lifecycle));
+            bindListeners(group(registry, name, lifecycle));
+            bindCounts(meters);
+            bindRenewals(meters);
         });
     }
 
     @Override
     public void close() {
         problems.forEach(ProblemGauges::close);
-        for (MeterRegistry registry : registries) {
-            registry.getMeters().stream().filter(meters::contains).forEach(registry::remove);
-        }
+        groups.forEach(MeterGroup::remove);
     }
 
     private void bind(Partitions partitions, MeterRegistry registry) {
-        Binding binding = new Binding(registry, partitions, partitions.name());
-        binding.unverified(partitions::unverifiedRenews, partitions::unverifiedStreak);
-        binding.calls(PartitionWiring.of(partitions).calls());
-        binding.gauge(
+        MeterGroup<Partitions> meters = group(registry, partitions.name(), partitions);
+        bindUnverified(meters, Partitions::unverifiedRenews, Partitions::unverifiedStreak);
+        bindCalls(meters, PartitionWiring.of(partitions).calls());
+        meters.gauge(
                 "lease.partitions.held",
                 "Partitions that this instance works on",
-                () -> partitions.status().held());
-        binding.gauge(
+                own -> own.status().held());
+        meters.gauge(
                 "lease.partitions.share",
                 "Partitions that this instance should have",
-                () -> partitions.status().share());
-        binding.gauge(
+                own -> own.status().share());
+        meters.gauge(
                 "lease.partitions.free",
                 "Partitions without an owner, or whose owner is unresponsive or can't start their work",
-                () -> partitions.status().free());
-        binding.counter(
+                own -> own.status().free());
+        meters.counter(
                 "lease.partitions.moved",
                 "Partitions that this instance gave to others",
-                binding.name,
-                () -> partitions.status().moved());
-        binding.gauge(
+                own -> own.status().moved());
+        meters.gauge(
                 "lease.partitions.problems",
                 "Problems that block the work on partitions on this instance",
-                () -> partitions.problems().size());
+                own -> own.problems().size());
         ProblemGauges gauges = new ProblemGauges(partitions, registry, IN_A_SECOND);
         problems.add(gauges);
         gauges.refresh();
     }
 
-    /** Registers the meters of an unpartitioned lease with one registry. */
-    private final class LeaseBinding extends Binding {
-        private final LeaderLifecycle lifecycle;
-        private final LeaderLease lease;
+    private static void bindLease(MeterGroup<LeaderLease> meters, ManagedLease managed) {
+        bindCalls(meters, managed.calls());
+        meters.gauge("lease.role", "1 while this process holds the lease, else 0", lease -> lease.isHeld() ? 1 : 0);
+        meters.gauge(
+                "lease.standby",
+                "1 while this process could take over, else 0",
+                lease -> isReady(lease.status()) ? 1 : 0);
+        int candidate = managed.isCandidate() ? 1 : 0;
+        meters.gauge("lease.candidate", "0 if this process is configured never to lead, else 1", lease -> candidate);
+        meters.gauge(
+                "lease.epoch",
+                "The highest epoch that this process has seen",
+                lease -> lease.status().epoch());
+        meters.seconds(
+                "lease.ttl",
+                "How long a term lasts without a confirmed renewal",
+                lease -> lease.settings().ttl());
+        meters.seconds(
+                "lease.remaining",
+                "How long the term lasts without a further confirmed renewal; 0 on a standby",
+                lease -> lease.status().remaining());
+        meters.seconds(
+                "lease.since.confirmed",
+                "Time since the last confirmed renewal; 0 on a standby",
+                lease -> lease.status().sinceConfirmed());
+        bindUnverified(
+                meters,
+                lease -> lease.status().unverifiedRenews(),
+                lease -> lease.status().unverifiedStreak());
+    }
 
-        LeaseBinding(MeterRegistry registry, LeaderLifecycle lifecycle) {
-            super(registry, lifecycle.lease(), lifecycle.lease().settings().name());
-            this.lifecycle = lifecycle;
-            this.lease = lifecycle.lease();
-        }
+    private static void bindListeners(MeterGroup<LeaderLifecycle> meters) {
+        meters.gauge(
+                "lease.listeners.running",
+                "Listener containers that run",
+                lifecycle -> lifecycle.listeners().running().size());
+        meters.gauge(
+                "lease.listeners.stopped",
+                "Listener containers that do not run",
+                lifecycle -> lifecycle.listeners().stopped().size());
+        meters.gauge(
+                "lease.listeners.stop.unconfirmed",
+                "1 while listeners have not stopped in time, else 0",
+                lifecycle -> lifecycle.listeners().stage() == Stage.STOP_NOT_CONFIRMED ? 1 : 0);
+        meters.gauge(
+                "lease.messages.in.flight",
+                "Messages being handled, and calls of @LeaderOnly methods in progress",
+                lifecycle -> lifecycle.listeners().inFlight());
+        meters.counter(
+                "lease.messages.refused",
+                "Messages not handled because this process did not hold the lease",
+                lifecycle -> lifecycle.listeners().refusedMessages());
+        meters.counter(
+                "lease.calls.skipped",
+                "Calls of @LeaderOnly methods skipped because this process did not lead, or the job was running",
+                lifecycle -> lifecycle.listeners().skippedCalls());
+        meters.counter(
+                "lease.listeners.start.failures",
+                "Failed attempts to start the listeners",
+                lifecycle -> lifecycle.listeners().startFailures());
+    }
 
-        void bindLease() {
-            gauge("lease.role", "1 while this process holds the lease, else 0", () -> lease.isHeld() ? 1 : 0);
-            gauge("lease.standby", "1 while this process could take over, else 0", () -> isReady() ? 1 : 0);
-            int candidate = ManagedLease.ACCESSOR.get(lifecycle).isCandidate() ? 1 : 0;
-            gauge("lease.candidate", "0 if this process is configured never to lead, else 1", () -> candidate);
-            gauge("lease.epoch", "The highest epoch that this process has seen", () -> status().epoch());
-            seconds(
-                    "lease.ttl",
-                    "How long a term lasts without a confirmed renewal",
-                    () -> lease.settings().ttl());
-            seconds(
-                    "lease.remaining",
-                    "How long the term lasts without a further confirmed renewal; 0 on a standby",
-                    () -> status().remaining());
-            seconds(
-                    "lease.since.confirmed",
-                    "Time since the last confirmed renewal; 0 on a standby",
-                    () -> status().sinceConfirmed());
-            unverified(() -> status().unverifiedRenews(), () -> status().unverifiedStreak());
-        }
-
-        void bindListeners() {
-            calls(ManagedLease.ACCESSOR.get(lifecycle).calls());
-            gauge(
-                    "lease.listeners.running",
-                    "Listener containers that run",
-                    () -> lifecycle.listeners().running().size());
-            gauge(
-                    "lease.listeners.stopped",
-                    "Listener containers that do not run",
-                    () -> lifecycle.listeners().stopped().size());
-            gauge(
-                    "lease.listeners.stop.unconfirmed",
-                    "1 while listeners have not stopped in time, else 0",
-                    () -> lifecycle.listeners().stage() == Stage.STOP_NOT_CONFIRMED ? 1 : 0);
-            gauge(
-                    "lease.messages.in.flight",
-                    "Messages being handled, and calls of @LeaderOnly methods in progress",
-                    () -> lifecycle.listeners().inFlight());
-            counter(
-                    "lease.messages.refused",
-                    "Messages not handled because this process did not hold the lease",
-                    name,
-                    () -> lifecycle.listeners().refusedMessages());
-            counter(
-                    "lease.calls.skipped",
-                    "Calls of @LeaderOnly methods skipped because this process did not lead, or the job was running",
-                    name,
-                    () -> lifecycle.listeners().skippedCalls());
-            counter(
-                    "lease.listeners.start.failures",
-                    "Failed attempts to start the listeners",
-                    name,
-                    () -> lifecycle.listeners().startFailures());
-        }
-
-        void bindRenewals() {
-            for (RenewOutcome outcome : RenewOutcome.values()) {
-                counter(
-                        "lease.renewals",
-                        "Renewals of the lease, by outcome",
-                        name.and("outcome", text(outcome)),
-                        () -> lease.counts().renewals().getOrDefault(outcome, 0L));
-            }
-        }
-
-        void bindCounts() {
-            for (CommitOutcome outcome : CommitOutcome.values()) {
-                Tags tags = name.and("outcome", text(outcome));
-                counter(
-                        "lease.commits",
-                        "Commits of the state, by outcome",
-                        tags,
-                        () -> lease.counts().commits().getOrDefault(outcome, 0L));
-            }
-            String terms = "Terms begun, and terms ended by reason";
-            counter(
-                    "lease.transitions",
-                    terms,
-                    name.and("reason", "acquired"),
-                    () -> lease.counts().acquired());
-            for (SurrenderReason reason : SurrenderReason.values()) {
-                Tags tags = name.and("reason", text(reason));
-                counter(
-                        "lease.transitions",
-                        terms,
-                        tags,
-                        () -> lease.counts().surrendered().getOrDefault(reason, 0L));
-            }
-            removeEarlier("lease.handover", name);
-            meters.add(FunctionTimer.builder(
-                            "lease.handover",
-                            lease,
-                            l -> l.counts().handOvers().number(),
-                            l -> l.counts().handOvers().time().toNanos(),
-                            TimeUnit.NANOSECONDS)
-                    .description("Hand-overs, from the predecessor's last sign of life to the listeners' start")
-                    .tags(name)
-                    .register(registry));
-        }
-
-        private LeaseStatus status() {
-            return lease.status();
-        }
-
-        private boolean isReady() {
-            LeaseStatus status = status();
-            return status.phase() == Phase.STANDBY
-                    && status.reachable()
-                    && status.stateFailure() == null
-                    && status.resting().isZero();
+    private static void bindRenewals(MeterGroup<LeaderLease> meters) {
+        for (RenewOutcome outcome : RenewOutcome.values()) {
+            meters.counter(
+                    "lease.renewals",
+                    "Renewals of the lease, by outcome",
+                    lease -> lease.counts().renewals().getOrDefault(outcome, 0L),
+                    "outcome",
+                    text(outcome));
         }
     }
 
-    /** Registers meters with one registry, and tags them with the lease's name. */
-    private class Binding {
-        final MeterRegistry registry;
-        final Tags name;
-        private final Object source;
-
-        Binding(MeterRegistry registry, Object source, String name) {
-            this.registry = registry;
-            this.source = source;
-            this.name = Tags.of("name", name);
+    private static void bindCounts(MeterGroup<LeaderLease> meters) {
+        for (CommitOutcome outcome : CommitOutcome.values()) {
+            meters.counter(
+                    "lease.commits",
+                    "Commits of the state, by outcome",
+                    lease -> lease.counts().commits().getOrDefault(outcome, 0L),
+                    "outcome",
+                    text(outcome));
         }
-
-        final void gauge(String meter, String description, Supplier<Number> value) {
-            gauge(meter, description, null, value);
+        String terms = "Terms begun, and terms ended by reason";
+        meters.counter("lease.transitions", terms, lease -> lease.counts().acquired(), "reason", "acquired");
+        for (SurrenderReason reason : SurrenderReason.values()) {
+            meters.counter(
+                    "lease.transitions",
+                    terms,
+                    lease -> lease.counts().surrendered().getOrDefault(reason, 0L),
+                    "reason",
+                    text(reason));
         }
+        meters.timer(
+                "lease.handover",
+                "Hand-overs, from the predecessor's last sign of life to the listeners' start",
+                lease -> lease.counts().handOvers().number(),
+                lease -> lease.counts().handOvers().time());
+    }
 
-        final void unverified(Supplier<Number> count, Supplier<Number> streak) {
-            gauge("lease.renew.unverified", "Unverified renewals since the start", count);
-            gauge("lease.renew.unverified.streak", "Unverified renewals in a row", streak);
-        }
+    private static boolean isReady(LeaseStatus status) {
+        return status.phase() == Phase.STANDBY
+                && status.reachable()
+                && status.stateFailure() == null
+                && status.resting().isZero();
+    }
 
-        final void calls(RunningCalls calls) {
-            seconds("lease.calls.oldest", "Age of the oldest running message, event or call; 0 if none", calls::oldest);
-            gauge("lease.calls.hanging", "Calls that haven't finished or committed within their limit", calls::hanging);
-        }
+    private static <S> void bindUnverified(
+            MeterGroup<S> meters, ToDoubleFunction<S> count, ToDoubleFunction<S> streak) {
+        meters.gauge("lease.renew.unverified", "Unverified renewals since the start", count);
+        meters.gauge("lease.renew.unverified.streak", "Unverified renewals in a row", streak);
+    }
 
-        final void seconds(String meter, String description, Supplier<Duration> time) {
-            gauge(meter, description, "seconds", () -> time.get().toNanos() / 1e9);
-        }
+    private static void bindCalls(MeterGroup<?> meters, RunningCalls calls) {
+        meters.seconds(
+                "lease.calls.oldest",
+                "Age of the oldest running message, event or call; 0 if none",
+                unused -> calls.oldest());
+        meters.gauge(
+                "lease.calls.hanging",
+                "Calls that haven't finished or committed within their limit",
+                unused -> calls.hanging());
+    }
 
-        private void gauge(String meter, String description, @Nullable String unit, Supplier<Number> value) {
-            removeEarlier(meter, name);
-            meters.add(Gauge.builder(meter, value)
-                    .description(description)
-                    .baseUnit(unit)
-                    .tags(name)
-                    .register(registry));
-        }
-
-        /** The registry references a counter's source weakly. The gauges keep that source reachable. */
-        final void counter(String meter, String description, Tags tags, Supplier<Number> value) {
-            removeEarlier(meter, tags);
-            meters.add(FunctionCounter.builder(meter, source, s -> value.get().doubleValue())
-                    .description(description)
-                    .tags(tags)
-                    .register(registry));
-        }
-
-        /** Removes an existing meter. The registry would otherwise keep it, still bound to an earlier lease. */
-        final void removeEarlier(String meter, Tags tags) {
-            registry.removeByPreFilterId(new Meter.Id(meter, tags, null, null, Meter.Type.OTHER));
-        }
+    private <S> MeterGroup<S> group(MeterRegistry registry, String lease, S source) {
+        MeterGroup<S> group = new MeterGroup<>(registry, Tags.of("name", lease), source, Optional::empty);
+        groups.add(group);
+        return group;
     }
 
     private static String text(Enum<?> constant) {

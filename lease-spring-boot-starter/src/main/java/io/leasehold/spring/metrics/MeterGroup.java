@@ -1,6 +1,7 @@
 package io.leasehold.spring.metrics;
 
 import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -11,14 +12,16 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one job, listener or stream in one registry. Any thread may sample them, but only one thread at a time may add or
- * remove them. The registry holds this object weakly.
+ * The meters of one lease, job, listener or stream in one registry. The gauges keep this object reachable until they are
+ * removed, whereas the other meters reference it weakly. Thread-safe.
  *
  * @param <S> the status that the meters read
  */
@@ -27,7 +30,7 @@ final class MeterGroup<S> {
     private final Tags tags;
     private final Supplier<Optional<S>> source;
     /** Compares by identity, because another context's meter of the same name is equal. */
-    private final Set<Meter> meters = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<Meter> meters = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
     private volatile S last;
 
@@ -42,7 +45,11 @@ final class MeterGroup<S> {
         gauge(name, description, null, value);
     }
 
-    /** Registers a gauge in seconds. It reports NaN if the value is null. */
+    void seconds(String name, String description, Function<S, Duration> value) {
+        gauge(name, description, "seconds", status -> value.apply(status).toNanos() / 1e9);
+    }
+
+    /** Like {@link #seconds}, but in whole milliseconds. It reports NaN if the value is null. */
     void duration(String name, String description, Function<S, @Nullable Duration> value) {
         gauge(name, description, "seconds", status -> {
             Duration time = value.apply(status);
@@ -63,6 +70,7 @@ final class MeterGroup<S> {
         meters.add(Gauge.builder(name, this, group -> value.applyAsDouble(group.status()))
                 .description(description)
                 .baseUnit(unit)
+                .strongReference(true)
                 .tags(tags)
                 .register(registry));
     }
@@ -73,6 +81,19 @@ final class MeterGroup<S> {
         meters.add(FunctionCounter.builder(name, this, group -> value.applyAsDouble(group.status()))
                 .description(description)
                 .tags(all)
+                .register(registry));
+    }
+
+    void timer(String name, String description, ToLongFunction<S> count, Function<S, Duration> total) {
+        removeEarlier(name, tags);
+        meters.add(FunctionTimer.builder(
+                        name,
+                        this,
+                        group -> count.applyAsLong(group.status()),
+                        group -> total.apply(group.status()).toNanos(),
+                        TimeUnit.NANOSECONDS)
+                .description(description)
+                .tags(tags)
                 .register(registry));
     }
 
