@@ -35,7 +35,7 @@ class FeedReader {
 
     @Scheduled(fixedDelay = 100)
     void readFeeds() {
-        feeds.forEach(feed -> transactions.executeWithoutResult(status -> readNext(feed)));
+        feeds.forEach("read", feed -> transactions.executeWithoutResult(status -> readNext(feed)));
     }
 
     private void readNext(Partition feed) {
