@@ -21,10 +21,6 @@ public final class Gate implements AutoCloseable {
         await(reached);
     }
 
-    boolean isReached() {
-        return reached.getCount() == 0;
-    }
-
     public boolean isOpen() {
         return opened.getCount() == 0;
     }
