@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -126,7 +127,9 @@ final class CheckCommand {
             check.requireEmpty(names, "the marker from a backup");
         } else if (!KIND.matcher(new String(marker, StandardCharsets.UTF_8)).find()) {
             throw new WrongDirectoryException(
-                    markerFile + " is damaged", "Restore it, or use an empty directory.", null);
+                    markerFile + " is damaged",
+                    "Restore it. Only a new lease may use an empty directory instead.",
+                    null);
         }
         Optional<String> newest = names.stream()
                 .filter(TermNames::isTerm)
@@ -249,6 +252,7 @@ final class CheckCommand {
 
     private static LeaseConfigurationException unsuitable(String what) {
         return new LeaseConfigurationException(
-                "The file system " + what + ".", "Use a local disk or NFS, or keep the lease in another store.");
+                "The file system " + what + ".",
+                "Use a local disk or NFS, or keep the lease in another store." + ChangeAdvice.HOW_TO_MOVE);
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
@@ -123,7 +124,8 @@ final class DirectoryCheck {
             throw new WrongDirectoryException(
                     path + " has no marker, but holds " + others.get(0)
                             + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : ""),
-                    "Use an empty directory. If this is the right one and its marker was lost, write " + marker
+                    ChangeAdvice.UNLESS_IN_USE + "use an empty directory."
+                            + " If this is the right one and its marker was lost, write " + marker
                             + " into " + path.resolve(EpochDirectory.MARKER) + ".",
                     null);
         }
@@ -162,24 +164,29 @@ final class DirectoryCheck {
         requireSupported();
         Path parent = path.getParent();
         if (parent == null) {
-            throw unsuitable("is the root of a file system", "Name a directory below it.", null);
+            throw unsuitable(
+                    "is the root of a file system", ChangeAdvice.UNLESS_IN_USE + "name a directory below it.", null);
         }
         if (!Files.isDirectory(parent)) {
             requireReachable();
             throw unsuitable(
                     "has no parent directory",
-                    "Create " + parent
-                            + ", or mount the volume that it is on; only the last part of the path is created.",
+                    "Mount the volume, or correct the path. Only for a new lease, create " + parent
+                            + "; only the last part of the path is created.",
                     null);
         }
         if (Files.exists(path) && !Files.isDirectory(path)) {
-            throw unsuitable("is not a directory", "Name a directory, or move the file away.", null);
+            throw unsuitable(
+                    "is not a directory",
+                    ChangeAdvice.UNLESS_IN_USE + "name a directory, or move the file away.",
+                    null);
         }
         if (!Files.exists(path) && !create) {
             requireReachable();
             throw unsuitable(
                     "does not exist",
-                    "Create it, or mount the volume that it is on. Automatic creation is disabled"
+                    "Mount the volume, or correct the path. Create it only for a new lease."
+                            + " Automatic creation is disabled"
                             + " (lease.file.create=false).",
                     null);
         }
@@ -201,7 +208,8 @@ final class DirectoryCheck {
             return unsuitable("cannot be used: " + wrong.problem(), wrong.action(), e);
         }
         if (e instanceof FileSystemException failed && isTooLong(String.valueOf(failed.getFile()))) {
-            return unsuitable("is too long for the file system", "Choose a shorter path.", e);
+            return unsuitable(
+                    "is too long for the file system", ChangeAdvice.UNLESS_IN_USE + "choose a shorter path.", e);
         }
         return files.isReadOnly(path) ? unsuitable("is on a read-only file system", "Mount it writable.", e) : null;
     }
@@ -233,7 +241,10 @@ final class DirectoryCheck {
             visible = visible.getParent();
         }
         if (visible != null && !Files.isDirectory(visible)) {
-            throw unsuitable("is below the file " + visible, "Choose another path, or move the file away.", null);
+            throw unsuitable(
+                    "is below the file " + visible,
+                    ChangeAdvice.UNLESS_IN_USE + "choose another path, or move the file away.",
+                    null);
         }
         if (visible != null && !Files.isExecutable(visible)) {
             throw unsuitable(

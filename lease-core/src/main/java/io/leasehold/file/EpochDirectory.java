@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.Marker;
@@ -260,10 +261,19 @@ final class EpochDirectory {
             throw new WrongDirectoryException(
                     path + " holds the " + marker.kind() + " '" + marker.lease() + "', not the " + kind.text + " '"
                             + leaseName + "'",
-                    "Give each lease, and its state, a directory of its own.",
+                    marker.kind().equals(kind.text)
+                            ? keepName(marker.lease())
+                            : ChangeAdvice.UNLESS_IN_USE + "give the lease and its state separate directories.",
                     null);
         }
         return marker.id();
+    }
+
+    private static String keepName(String name) {
+        return "Set lease.name=" + name.replaceAll("\\p{Cc}", "?")
+                + " to keep that lease and its checkpoints, if you have renamed the"
+                + " application or the lease. With lease.leases, restore the old name there instead. Only a lease for"
+                + " other work needs a directory of its own." + ChangeAdvice.HOW_TO_MOVE;
     }
 
     /** Creates the directory marker unless it exists. Refuses a directory that isn't empty. */

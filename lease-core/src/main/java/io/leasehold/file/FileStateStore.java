@@ -227,8 +227,9 @@ public final class FileStateStore implements StateStore {
         return new WrongDirectoryException(
                 "The state at " + directory.path() + " is not the one that was used before: the id in its marker is "
                         + (found == null ? "missing" : found) + ", but should be " + expected,
-                "If the directory is missing or unmounted, restore it. If you are sure that it is the right one and"
-                        + " only its id is wrong, confirm that by writing " + directory.example(expected) + " into "
+                "If you have changed a path, undo that. If the directory is missing or unmounted, restore it. If you are"
+                        + " sure that it is the right one and only its id is wrong, stop all instances, and "
+                        + "confirm that by writing " + directory.example(expected) + " into "
                         + directory.path().resolve(EpochDirectory.MARKER) + ".",
                 null);
     }

@@ -43,7 +43,8 @@ final class MixedDirectory {
     static void warn(Path path, long oldEpoch) {
         LOG.warn(
                 "{}. Only the files term-<epoch>.json are used: they lack the checkpoints of format 1, and may repeat its"
-                        + " epochs. Move the history that you don't need out of the directory. {}",
+                        + " epochs. Keep them to continue from the current checkpoints. Stop all instances before you move"
+                        + " the history that you don't need out of the directory. {}",
                 describe(path, oldEpoch),
                 PAGE);
     }

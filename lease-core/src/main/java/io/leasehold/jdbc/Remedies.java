@@ -1,6 +1,7 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.internal.Causes;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.internal.sql.SqlFailure;
 import java.sql.SQLException;
@@ -48,7 +49,8 @@ final class Remedies {
     String of(SQLException failure) {
         return switch (SqlFailure.of(failure)) {
             case NO_TABLE ->
-                "There is no table " + table + " that this user can see. Create it with the script"
+                "There is no table " + table + " that this user can see. " + ChangeAdvice.UNLESS_IN_USE
+                        + "create it with the script"
                         + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. The Spring Boot starter creates"
                         + " it if lease.jdbc.initialize-schema is always, and the application has spring-boot-starter-jdbc."
                         + " In a test, set lease.store=none instead. Never do that in production with several"
@@ -57,7 +59,8 @@ final class Remedies {
                 isFormat1.getAsBoolean()
                         ? Format1Table.remedy(table)
                         : "The table " + table + " doesn't have the columns that Leasehold needs. If it belongs to your"
-                                + " application, choose another name with " + property + ", or without Spring in"
+                                + " application and the lease is new, choose another name with " + property
+                                + ", or without Spring in"
                                 + " JdbcStores.Options. Otherwise compare it with the script"
                                 + " io/leasehold/jdbc/schema-<database>.sql of the library's jar.";
             case DENIED ->
@@ -68,7 +71,8 @@ final class Remedies {
                         + " data source, and whether that user may connect from this host.";
             case NO_DATABASE ->
                 "The server has no such database (" + SqlFailure.code(failure)
-                        + "). Create it, or correct the data source's" + " URL or the schema in " + property + ".";
+                        + "). Unless the lease is new and you have yet to create it,"
+                        + " correct the data source's URL or the schema in " + property + ".";
             case READ_ONLY ->
                 "The database rejects writes, because it is a replica or was set to read-only. This doesn't mean that"
                         + " the lease is free. Connect to the primary, or wait until it accepts writes again.";

@@ -90,7 +90,7 @@ final class TableCheck {
             throw new SQLDataException("Table " + table + " treats the names '" + found + "' and '" + name
                     + "' as equal. Give its column 'name' a collation that distinguishes case, accents and trailing"
                     + " spaces, as the script io/leasehold/jdbc/schema-<database>.sql of the library's jar does, or"
-                    + " rename the lease");
+                    + " rename the lease if it has never been used");
         }
     }
 }

@@ -118,7 +118,8 @@ public final class KubernetesLeaseStore extends ConditionalLeaseStore {
         if (next.epoch() > LeaseObjects.HIGHEST_EPOCH) {
             throw new LeaseStoreException("The lease at " + location + " cannot have epoch " + next.epoch()
                     + ": the field leaseTransitions is limited to " + LeaseObjects.HIGHEST_EPOCH
-                    + ". Use a new lease, with another name and another state.");
+                    + ". Stop all instances, and save the checkpoints. Start a lease with another name and"
+                    + " lease.start-paused=true, and import them.");
         }
         Cached basis = last;
         if (basis == null || !basis.snapshot().unchangedFrom(expected)) {

@@ -3,6 +3,7 @@ package io.leasehold.kubernetes;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.json.Json;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateRecord;
@@ -78,9 +79,10 @@ public final class KubernetesStateStore extends ConditionalStateStore {
             return;
         }
         if (Boolean.TRUE.equals(found.getImmutable())) {
-            throw new StateStoreException(
-                    "The ConfigMap at " + location + " is immutable, so no leader can write the state. Recreate it with"
-                            + " the same data and without the field 'immutable'.");
+            throw new StateStoreException("The ConfigMap at " + location
+                    + " is immutable, so no leader can write the state. Stop all instances, and"
+                    + " recreate it with"
+                    + " the same data and without the field 'immutable'.");
         }
         StateRecord unused = parse(found);
     }
@@ -139,7 +141,8 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         if (bytes > usual && bytes > (opens || before == null ? LARGEST_BYTES : size(before))) {
             throw new StateStoreException("With the state, the ConfigMap at " + location + " would have " + bytes
                     + " bytes, but it holds at most " + usual
-                    + ". Nothing was written. Keep less in the state, or keep it in another store.");
+                    + ". Nothing was written. Keep less in the state, or keep it in another store."
+                    + ChangeAdvice.HOW_TO_MOVE);
         }
     }
 

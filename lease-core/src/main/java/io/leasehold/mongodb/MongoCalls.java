@@ -124,7 +124,7 @@ final class MongoCalls {
             return new LeaseConfigurationException(
                     "MongoDB can't create the database '" + namespace.getDatabaseName()
                             + "', because the name of another one differs only in case.",
-                    "Set lease.mongodb.database to the existing name, or to a different one.");
+                    "Set lease.mongodb.database to the existing name, or, for a new lease, to a different one.");
         }
         return thrown instanceof MongoOperationTimeoutException
                 ? timedOut(describeAll(thrown))
@@ -154,7 +154,8 @@ final class MongoCalls {
     private LeaseConfigurationException refusalBy(String rule, int code) {
         return new LeaseConfigurationException(
                 "A " + rule + " of " + namespace + " refuses Leasehold's documents with error " + code + ".",
-                "Remove the " + rule + ", or set lease.mongodb.collection to a name that doesn't exist yet.");
+                "Remove the " + rule + ". Only for a new lease, you can instead set lease.mongodb.collection to"
+                        + " a name that doesn't exist yet.");
     }
 
     /** Whether the exception or one of its causes is a server error with this code. */

@@ -163,7 +163,8 @@ final class MongoCollectionCheck {
     private LeaseConfigurationException refusal(String reason) {
         return new LeaseConfigurationException(
                 "The MongoDB collection " + collection.getNamespace() + " " + reason + ".",
-                "Use an ordinary collection, or set lease.mongodb.collection to a name that doesn't exist yet.");
+                "If the lease is in use, stop all instances, and recreate the collection as an ordinary one with the same"
+                        + " documents. For a new lease, set lease.mongodb.collection to a name that doesn't exist yet.");
     }
 
     /** Tests the permission to insert. The server checks it first, and then refuses the document for its array id. */

@@ -23,7 +23,8 @@ enum RedisRefusal {
     CLUSTERDOWN("The cluster does not serve the lease's slot. Check CLUSTER INFO.", true),
     MOVED("The server is part of a Redis Cluster, which is not supported. Use Redis without cluster mode.", true),
     WRONGTYPE(
-            "The key holds data that isn't a lease. Delete it if nothing else needs it, or choose another key prefix.",
+            "The key holds data that isn't a lease. Delete it if nothing else needs it."
+                    + " Only for a new lease, you can choose another key prefix instead.",
             false);
 
     private final String advice;

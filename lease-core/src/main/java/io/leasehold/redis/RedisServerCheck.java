@@ -51,7 +51,7 @@ final class RedisServerCheck {
         if (appendOnly.equals("no") || sync.equals("everysec") || sync.equals("no")) {
             warn("can lose acknowledged writes in a crash, including those of a lease or its state: appendonly is "
                     + appendOnly + ", appendfsync is " + sync
-                    + ". Set appendonly to yes and appendfsync to always, or keep the state in another store");
+                    + ". Set appendonly to yes and appendfsync to always");
         }
     }
 

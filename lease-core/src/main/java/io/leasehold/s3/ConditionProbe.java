@@ -1,5 +1,6 @@
 package io.leasehold.s3;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
@@ -157,6 +158,7 @@ final class ConditionProbe {
         return new LeaseConfigurationException(
                 "The server of " + requests.location("") + " ignores the conditions of writes: " + found
                         + ". Two instances could lead, so this instance writes no lease or state there.",
-                "Use a server that enforces If-Match and If-None-Match on PutObject, or another store. Then restart.");
+                "Use a server that enforces If-Match and If-None-Match on PutObject, or another store. Then restart."
+                        + ChangeAdvice.HOW_TO_MOVE);
     }
 }

@@ -56,8 +56,8 @@ final class S3Errors {
         }
         return new LeaseConfigurationException(
                 "The bucket refuses writes: PutObject for " + location + " failed with " + describe(e) + ".",
-                "Change the setting of the bucket, its encryption key or the proxy that causes this, or use another"
-                        + " bucket (lease.s3.bucket). If the server rejects the SDK's checksums, set"
+                "Change the setting of the bucket, its encryption key or the proxy that causes this. Only a new lease"
+                        + " may use another bucket (lease.s3.bucket). If the server rejects the SDK's checksums, set"
                         + " AWS_REQUEST_CHECKSUM_CALCULATION=when_required.",
                 e);
     }
@@ -74,7 +74,7 @@ final class S3Errors {
             case "NoSuchBucket" ->
                 new LeaseConfigurationException(
                         "The bucket '" + bucket + "' doesn't exist.",
-                        "Create it, or correct its name (lease.s3.bucket). Leasehold creates no buckets.",
+                        "Correct its name (lease.s3.bucket), or create it for a new lease. Leasehold creates no buckets.",
                         e);
             case "AccessDenied", "AllAccessDisabled" ->
                 new LeaseConfigurationException("A permission is missing: " + refused, PERMISSIONS, e);

@@ -109,7 +109,7 @@ final class S3Requests {
         }
         if (download.bytes == null) {
             throw new IOException("the object has more than " + SIZE_LIMIT
-                    + " bytes, so Leasehold didn't write it. Restore it, or use another prefix");
+                    + " bytes, so Leasehold didn't write it. Restore it, or, for a new lease, use another prefix");
         }
         return new VersionedValue(download.bytes, requireEtag(download.response.eTag()));
     }

@@ -99,7 +99,8 @@ public abstract class ConditionalStateStore implements StateStore {
         if (!found.leaseId().equals(leaseId)) {
             throw new StateStoreException(
                     "The state at " + location() + " belongs to lease id " + found.leaseId() + ", not " + leaseId
-                            + ". If the lease was moved on purpose, set the id in the state to the new one.");
+                            + ". Undo the change of the lease's location. If the lease was moved on purpose, stop all"
+                            + " instances, and set the id in the state to the new one.");
         }
         if (found.epoch() > epoch || (found.epoch() == epoch && !found.holder().equals(holder))) {
             throw new StateFenceException(location(), epoch, found.epoch());

@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: '{{ $value }} instances lead {{ $labels.name }} at the same time.'
           look_at: The log line "joined the leader election at" of each instance. They have to name the same location and id.
-          action: Stop all instances but one, and give all of them the same store. lease.store=none and H2 in memory aren't shared.
+          action: Stop all instances but the one with the right checkpoints. Give the others its lease name and store before they start. lease.store=none and H2 in memory aren't shared.
           runbook: troubleshooting.md#both-instances-work
 
       - alert: LeaseRenewalsFail
@@ -296,7 +296,7 @@ groups:
         annotations:
           summary: The job {{ $labels.task }} runs nowhere, because the leader of {{ $labels.name }} doesn't schedule it.
           look_at: Which instance leads, and whether it has @EnableScheduling, the job's bean and the same version as the others.
-          action: Schedule the job on every candidate, or set lease.candidate=false on the instances that lack it.
+          action: Schedule the job on every candidate, or set lease.candidate=false on the instances that lack it. If they have their own scrape job, LeaseHasNoLeader then fires falsely for that job, so silence it there for a day.
           runbook: jobs.md#instances-that-never-lead
 
       # A broken connection of a healthy stream is a failure too, so failures alone say little. The four cases are:

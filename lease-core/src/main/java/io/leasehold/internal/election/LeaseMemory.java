@@ -164,8 +164,9 @@ public final class LeaseMemory {
                     : "confirm that by writing " + leaseId + " as the id into its marker.json.";
             throw new LeaseStoreException("The lease at " + location
                     + " is not the one that was used before: its id is " + (found == null ? "missing" : found)
-                    + ", but should be " + leaseId + ". If the store is missing or unmounted, restore it, and the"
-                    + " election resumes. If you are sure that it is the right one and only its id is wrong, "
+                    + ", but should be " + leaseId + ". If you have changed its location, undo that. If the store is"
+                    + " missing or unmounted, restore it, and the election resumes. If you are sure that it is the right"
+                    + " one and only its id is wrong, stop all instances, and "
                     + confirmation);
         }
     }

@@ -252,7 +252,9 @@ final class Standby {
         if (!own.isEmpty() && !leading.isEmpty() && !leading.equals(own)) {
             LOG.warn(
                     "Lease {}: it is held by another application, {}. This application, {}, can't lead until it is"
-                            + " released. Use another lease name for each application (lease.name)",
+                            + " released. If you have renamed the application, keep lease.name and change nothing: it takes over"
+                            + " when the old instances stop. Only if the two do different work, stop all instances of the newer"
+                            + " one, and give it another lease.name, which has no checkpoints",
                     candidate.leaseName(),
                     leading,
                     own);

@@ -47,9 +47,11 @@ public final class StoreValidator {
         LeaseSnapshot found = candidate.store().read();
         long highest = memory.highestEpoch();
         if (found.isStrayAfter(highest)) {
-            throw new LeaseStoreException("The lease at " + candidate.store().location()
-                    + " has the implausibly high epoch " + found.epoch() + "; the highest known epoch is " + highest
-                    + ". Delete the record, or set its epoch to that of the last leader in the log.");
+            throw new LeaseStoreException(
+                    "The lease at " + candidate.store().location()
+                            + " has the implausibly high epoch " + found.epoch() + "; the highest known epoch is "
+                            + highest
+                            + ". Set its epoch to that of the last leader in the log, or delete the record, but not the state.");
         }
         return found;
     }

@@ -151,7 +151,8 @@ public abstract class Dialect {
     public @Nullable String explainConflict(String stateTable, boolean isOnlyFence) {
         return "At repeatable read and serializable, this happens if another commit of the lease has changed the state since the"
                 + " transaction began. Checkpoints and the records of jobs are such commits. Repeat the transaction, run it at"
-                + " read committed, or give its work a lease of its own.";
+                + " read committed, or give its work a lease of its own. Work that is in production needs the steps in"
+                + " long-jobs.md for that, or it runs twice and loses its checkpoints.";
     }
 
     /** Rolls back to a savepoint. */

@@ -1,5 +1,6 @@
 package io.leasehold.internal.sql;
 
+import io.leasehold.internal.ChangeAdvice;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -54,7 +55,8 @@ public final class Dialects {
         public void logWarnings(SqlSession session) throws SQLException {
             LOG.warn(
                     "Leasehold is not tested with the database {}. Its statements may fail there, and a frozen leader's"
-                            + " transaction may block the takeover. Use PostgreSQL, MySQL, MariaDB or H2, or another store",
+                            + " transaction may block the takeover. Use PostgreSQL, MySQL, MariaDB or H2, or another store."
+                            + ChangeAdvice.HOW_TO_MOVE,
                     Dialects.describeServer(session.connection()));
         }
     }

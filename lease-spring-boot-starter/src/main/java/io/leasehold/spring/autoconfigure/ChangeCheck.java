@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
@@ -57,12 +58,15 @@ record ChangeCheck(
             return;
         }
         for (Former former : findUnderSameName(settings, store)) {
-            if (former.holder != null) {
-                LeaseConfigurationException conflict = conflict(name, former, "give the newer lease another name.");
-                if (isNew && !isTest) {
-                    throw conflict;
-                }
-                LOG.warn("{}", conflict.getMessage());
+            if (former.holder != null && isNew && !isTest) {
+                throw new LeaseConfigurationException(
+                        conflict(name, former),
+                        former.remedy
+                                + " to keep using that lease and its checkpoints. If the two instances do different work,"
+                                + " give the newer lease another name." + ChangeAdvice.HOW_TO_MOVE
+                                + " If an instance was killed, wait for a ttl." + MANUAL);
+            } else if (former.holder != null) {
+                warnOfConflict(name, former);
             } else if (isNew) {
                 warnOfEmptyState(name, former);
             }
@@ -70,7 +74,7 @@ record ChangeCheck(
         // A profile with other work and its own leases inherits the default name too, so this is only a warning.
         Former unlisted = isNew ? search(name, () -> unlisted(settings)).orElse(null) : null;
         if (unlisted != null && unlisted.holder != null) {
-            LOG.warn("{}", conflict(name, unlisted, "ignore this warning.").getMessage());
+            warnOfConflict(name, unlisted);
         } else if (unlisted != null) {
             warnOfEmptyState(name, unlisted);
         }
@@ -89,10 +93,10 @@ record ChangeCheck(
         String problem = "The state at " + state.location() + " lacks the checkpoints that " + record.holder()
                 + " has written for the lease '" + settings.name() + "'.";
         String action = "If you have changed lease.state.store, lease.state.path, lease.jdbc.state-table or the lease's"
-                + " name, undo that, or stop all instances and move the state." + MANUAL;
+                + " name, undo that to keep the checkpoints. If you changed none of these, mount or restore the state."
+                + ChangeAdvice.HOW_TO_MOVE + MANUAL;
         if (!isTest && isBehindLeader && (epoch == 0 || !state.isTransactional())) {
-            throw new LeaseConfigurationException(
-                    problem, action + " If you changed none of these, mount or restore the state.");
+            throw new LeaseConfigurationException(problem, action);
         } else if (epoch == 0 || isBehindLeader) {
             // An older state can be right, because a restored database takes its checkpoints back with it.
             LOG.warn("{} {}", problem, action);
@@ -115,19 +119,25 @@ record ChangeCheck(
         return properties.isPartitioned(base) ? base : settings.name();
     }
 
-    private static LeaseConfigurationException conflict(String name, Former former, String ifOtherWork) {
-        return new LeaseConfigurationException(
-                former.holder + " still holds " + former.description + ". This instance's lease '" + name
-                        + "' is a separate one, so both instances can work at once.",
-                former.remedy
-                        + " to keep using that lease. If the change is intended, stop all instances first, and wait"
-                        + " for a ttl if one was killed. If the two instances do different work, " + ifOtherWork
-                        + MANUAL);
+    private static String conflict(String name, Former former) {
+        return former.holder + " still holds " + former.description + ". This instance's lease '" + name
+                + "' is a separate one, so both instances can work at once.";
+    }
+
+    private static void warnOfConflict(String name, Former former) {
+        LOG.warn(
+                "{} If they do different work, ignore this warning. Otherwise stop all instances with this configuration"
+                        + " now. {} to keep using that lease and its checkpoints.{}",
+                conflict(name, former),
+                former.remedy,
+                ChangeAdvice.HOW_TO_MOVE + MANUAL);
     }
 
     private static void warnOfEmptyState(String name, Former former) {
         LOG.warn(
-                "Lease {} is new, and no checkpoints are copied from {}. {} to keep using that lease.{}",
+                "Lease {} is new, and no checkpoints are copied from {}. If you are moving the state, import it now. To"
+                        + " go back instead, stop all instances first, because a rolling update would have two leaders. {} to keep"
+                        + " using that lease, which repeats any work done under the new one.{}",
                 name,
                 former.description,
                 former.remedy,

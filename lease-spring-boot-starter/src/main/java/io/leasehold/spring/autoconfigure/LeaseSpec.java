@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
@@ -46,7 +47,8 @@ record LeaseSpec(
         if (name == null) {
             throw new LeaseConfigurationException(
                     "The lease has no name: neither lease.name nor spring.application.name is set.",
-                    "Set spring.application.name, or set lease.name to a name that all instances of this application"
+                    ChangeAdvice.UNLESS_IN_USE
+                            + "set spring.application.name, or set lease.name to a name that all instances of this application"
                             + " share, and that no other application uses.");
         }
         try {

@@ -145,7 +145,7 @@ final class Leases {
             throw new LeaseConfigurationException(
                     "The partitioned lease '" + settings.name()
                             + "' has the name that lease.spread uses for its own leases.",
-                    "Rename one of them.");
+                    "Keep the name of the one that is already in use, and rename the new one.");
         }
         requireNoMemberNameClash(settings.name());
         Partitions.Stores first = stores(settings.named(settings.name() + FIRST_SUFFIX));
@@ -261,7 +261,7 @@ final class Leases {
                 throw new LeaseConfigurationException(
                         "The lease name '" + other + "' is reserved: Leasehold uses " + partitioned + "-0, "
                                 + partitioned + "-1 and so on.",
-                        "Rename one of them.");
+                        "Keep the name of the one that is already in use, and rename the new one.");
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.internal.ChangeAdvice;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,8 +100,8 @@ final class PropertyWarnings {
                 .findFirst()
                 .ifPresent(mistake -> LOG.warn(
                         "{} is '{}', which {}. It is used as written, so an instance with the intended value doesn't"
-                                + " share this lease or its state. Data may already be stored under this value: stop all"
-                                + " instances and move the state before you correct it",
+                                + " share this lease or its state. Keep this value if the lease is in use, because a correction"
+                                + " moves it." + ChangeAdvice.HOW_TO_MOVE,
                         printable(subject),
                         printable(value),
                         mistake.description()));

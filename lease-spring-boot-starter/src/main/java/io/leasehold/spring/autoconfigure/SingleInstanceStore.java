@@ -64,7 +64,7 @@ final class SingleInstanceStore implements UncontestedStore {
         String holder = liveHolder(found, runtime.now());
         if (holder != null) {
             throw new LeaseStoreException("lease.store is none, but " + holder + " holds the lease at "
-                    + configured.location() + ". Stop that instance, or use the same lease.store. This instance leads"
+                    + configured.location() + ". Use the same lease.store, or stop that instance. This instance leads"
                     + " once that lease is released or has expired");
         }
     }

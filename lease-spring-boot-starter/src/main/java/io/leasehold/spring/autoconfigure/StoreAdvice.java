@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.ArrayList;
@@ -35,8 +36,8 @@ final class StoreAdvice {
 
     /** Lists the possible stores. It chooses none, because instances with different stores would all lead. */
     LeaseConfigurationException noneChosen() {
-        StringBuilder action =
-                new StringBuilder("Add the lines of one store to application.properties, the same for all instances.");
+        StringBuilder action = new StringBuilder(ChangeAdvice.UNLESS_IN_USE
+                + "add the lines of one store to application.properties, the same for all instances.");
         List<String> others = new ArrayList<>();
         for (Store store : SERVERS) {
             if (missingFor(store) == null
@@ -97,7 +98,8 @@ final class StoreAdvice {
         }
         return new LeaseConfigurationException(
                 property + " is '" + key(store) + "', which requires " + missing.requirement() + ".",
-                missing.remedy() + " Or set " + property + " to another store.\n\nIn a test, set lease.store=none"
+                missing.remedy() + " For a new lease, you can also set " + property
+                        + " to another store.\n\nIn a test, set lease.store=none"
                         + (hasStateStore ? " and an empty lease.state.store" : "")
                         + ". Never do that in production with several instances, because each would lead.");
     }

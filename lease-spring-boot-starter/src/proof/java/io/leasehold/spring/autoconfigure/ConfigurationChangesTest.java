@@ -263,7 +263,11 @@ class ConfigurationChangesTest {
     }
 
     private static String withRemedy(String properties, Throwable refusal) {
-        String action = ((LeaseConfigurationException) Causes.root(refusal)).action();
+        String action = Causes.of(refusal).stream()
+                .filter(LeaseConfigurationException.class::isInstance)
+                .map(cause -> ((LeaseConfigurationException) cause).action())
+                .findFirst()
+                .orElseThrow();
         String kept = action.startsWith("Remove") ? properties.replace(".partitions=1", ".ttl=1h") : properties;
         return Pattern.compile("[Ss]et lease\\.(\\S+)")
                 .matcher(action.substring(0, action.indexOf(" to keep")))

@@ -91,7 +91,8 @@ public final class ContextHierarchy {
         if (streams.length > 0 && context.getBeanNamesForType(Streams.class, false, false).length == 0) {
             LOG.warn(
                     "The streams {} don't run, because their application context has no lease. To run them on a single"
-                            + " instance, set lease.store=none instead of lease.enabled=false",
+                            + " instance, set lease.store=none instead of lease.enabled=false. Never do that with several"
+                            + " instances, because each would lead",
                     List.of(streams));
         }
         findUnguarded(context)

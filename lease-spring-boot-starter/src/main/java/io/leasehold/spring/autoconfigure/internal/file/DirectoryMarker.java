@@ -60,11 +60,12 @@ record DirectoryMarker(String kind, String lease) {
                             + (kind.equals("lease") ? " and with a leader of its own." : "."),
                     "Set " + setting.apply(other) + " to keep it in its place. Put any other lease or environment"
                             + " in a directory outside that one. If you no longer need the existing " + kind
-                            + ", stop all instances that use it, and delete its files.");
+                            + ", stop all instances that use it, and delete its files. Its work then begins without checkpoints.");
         }
         LOG.warn(
-                "The {} '{}' exists twice. This instance uses {}, and shares nothing with instances that use {}. When"
-                        + " no instance uses that directory any more, delete {}",
+                "The {} '{}' exists twice. This instance uses {}, and shares nothing with instances that use {}. Keep"
+                        + " the one with the current checkpoints, and stop all instances before you change a path. If you keep"
+                        + " this one, and no instance uses the other any more, delete {}",
                 kind,
                 lease,
                 directory,

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.file;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -72,7 +73,7 @@ final class LeasePaths {
         if (shared == null) {
             throw new LeaseConfigurationException(
                     "lease.file.path is not set, but the file store needs a directory for the lease.",
-                    "Set lease.file.path"
+                    ChangeAdvice.UNLESS_IN_USE + "set lease.file.path"
                             + (files.leases().containsKey(name) ? " or " + ownProperty("file.path") : "")
                             + " to a directory on a file system that all instances share.");
         }
@@ -93,12 +94,14 @@ final class LeasePaths {
         } else {
             throw new LeaseConfigurationException(
                     "lease.state.path is not set, but the file store needs a directory for the state.",
-                    "Set lease.state.path to a directory on a file system that all instances share.");
+                    ChangeAdvice.UNLESS_IN_USE
+                            + "set lease.state.path to a directory on a file system that all instances share.");
         }
         if (isLeaseSet() && real(state).equals(real(lease()))) {
             throw new LeaseConfigurationException(
                     stateProperty() + " and " + leaseProperty() + " are the same directory, " + real(state) + ".",
-                    "Set " + stateProperty() + " to a directory of its own, or leave it out.");
+                    ChangeAdvice.UNLESS_IN_USE + "set " + stateProperty()
+                            + " to a directory of its own, or leave it out.");
         }
         return state;
     }
@@ -173,7 +176,8 @@ final class LeasePaths {
         if (!PLAIN.matcher(name).matches()) {
             String remedy = !files.leases().containsKey(name)
                     ? "Set lease.name, and use"
-                    : "Set " + ownProperty(property.substring("lease.".length())) + ", or use";
+                    : "Set " + ownProperty(property.substring("lease.".length()))
+                            + " to the lease's directory. Or, for a new lease, use";
             throw new LeaseConfigurationException(
                     "The lease name '" + name + "' can't be used as a directory name below " + property + ".",
                     remedy + " only letters, digits, '.', '_' and '-' in the name.");

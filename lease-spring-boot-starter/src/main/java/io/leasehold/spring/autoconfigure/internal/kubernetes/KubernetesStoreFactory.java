@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.kubernetes.KubernetesStores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
@@ -71,8 +72,9 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
             throw new LeaseConfigurationException(
                     "The name of the lease's object, from " + nameSource() + ", is invalid: " + e.getMessage() + ".",
                     namedLeases
-                            ? "Give the lease another name."
-                            : "Set lease.kubernetes.name to a name that Kubernetes allows.",
+                            ? ChangeAdvice.UNLESS_IN_USE + "give the lease another name."
+                            : ChangeAdvice.UNLESS_IN_USE
+                                    + "set lease.kubernetes.name to a name that Kubernetes allows.",
                     e);
         }
     }
@@ -91,7 +93,8 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
         if (clients.stream().findAny().isPresent()) {
             throw new LeaseConfigurationException(
                     "There are several KubernetesClient beans, so Leasehold can't choose one for the lease.",
-                    "Mark one of them as @Primary, or define a LeaseStore bean, and a StateStore bean for a state.");
+                    "Mark one of them as @Primary: for a lease in use, the one that reaches it."
+                            + " Or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         try (KubernetesClient own = new KubernetesClientBuilder().build()) {
             return connect(own, options);
@@ -121,10 +124,11 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
             throw new LeaseConfigurationException(
                     "lease.kubernetes.name is set together with " + (spread ? "lease.spread" : "lease.leases")
                             + ", but several leases cannot share one object.",
-                    "Remove it. Each object is then named after its lease. If the lease is in use, name it '"
+                    "If the lease is in use, name it '"
                             + objectName + "' in " + (namedLeases ? "lease.leases" : "lease.name")
-                            + ". Otherwise old and new instances would both lead. If the lease's state is in another"
-                            + " store, stop all instances and move the state too.");
+                            + ", or old and new instances would both lead. In the same change, remove lease.kubernetes.name."
+                            + " Each object is then named after its lease. If the lease's state is in another"
+                            + " store, it has to move to that name too." + ChangeAdvice.HOW_TO_MOVE);
         }
         return objectName;
     }

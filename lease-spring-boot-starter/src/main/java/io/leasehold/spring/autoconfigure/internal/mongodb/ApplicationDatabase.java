@@ -62,7 +62,7 @@ final class ApplicationDatabase {
     private static LeaseConfigurationException unknown(String reason) {
         return new LeaseConfigurationException(
                 "lease.mongodb.database is not set, and " + reason + ".",
-                "Set lease.mongodb.database to the same name on all instances.");
+                "Set lease.mongodb.database to the same name on all instances: for a lease in use, its current database.");
     }
 
     private static final class SpringData {

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure.internal.mongodb;
 
 import com.mongodb.client.MongoClient;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.mongodb.MongoStores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
@@ -65,7 +66,7 @@ public final class MongoStoreFactory extends ServerStoreFactory {
             boolean inherited = !ownDatabase && "database".equals(e.setting());
             throw new LeaseConfigurationException(
                     (inherited ? "The application's MongoDB " : "lease.mongodb.") + e.problem(),
-                    "Set lease.mongodb." + e.setting() + " to another name.");
+                    ChangeAdvice.UNLESS_IN_USE + "set lease.mongodb." + e.setting() + " to another name.");
         }
     }
 
@@ -77,7 +78,8 @@ public final class MongoStoreFactory extends ServerStoreFactory {
         if (clients.stream().findAny().isPresent()) {
             throw new LeaseConfigurationException(
                     "There are several MongoClient beans, so Leasehold can't choose one for the lease.",
-                    "Mark one of them as @Primary, or define a LeaseStore bean, and a StateStore bean for a state.");
+                    "Mark one of them as @Primary: for a lease in use, the one that reaches it."
+                            + " Or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         throw new LeaseConfigurationException(
                 "The store 'mongodb' requires a com.mongodb.client.MongoClient bean, and there is none. A reactive client"

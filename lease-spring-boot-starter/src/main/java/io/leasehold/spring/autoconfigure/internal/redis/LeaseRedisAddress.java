@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.redis;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.redis.RedisStores;
 import io.leasehold.store.LeaseConfigurationException;
 import io.lettuce.core.AbstractRedisClient;
@@ -35,7 +36,7 @@ final class LeaseRedisAddress {
                     "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory connects to a cluster,"
                             + " which is not supported.",
                     "Keep the lease in a Redis without cluster, and name its connection factory in"
-                            + " lease.redis.connection-factory, or choose another store.");
+                            + " lease.redis.connection-factory, or choose another store." + ChangeAdvice.HOW_TO_MOVE);
         }
         this.factory = factory;
         this.client = factory.getClientConfiguration();

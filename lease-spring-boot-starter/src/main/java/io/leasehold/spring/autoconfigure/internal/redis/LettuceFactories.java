@@ -43,7 +43,8 @@ public final class LettuceFactories {
         if (factory == null) {
             throw new LeaseConfigurationException(
                     "There are several LettuceConnectionFactory beans, and none of them is primary.",
-                    "Set lease.redis.connection-factory to the name of the bean that the lease should use.");
+                    "Set lease.redis.connection-factory to the name of the bean that the lease should use."
+                            + " A lease in use must keep its server and database.");
         }
         return factory;
     }
@@ -53,7 +54,8 @@ public final class LettuceFactories {
             throw new LeaseConfigurationException(
                     "lease.redis.connection-factory is '" + name
                             + "', and there is no LettuceConnectionFactory bean of that name.",
-                    "Set it to the name of such a bean. If there is only one, you can remove the property.");
+                    "Set it to the name of such a bean. If there is only one, you can remove the property."
+                            + " A lease in use must keep its server and database.");
         }
         return beans.getBean(name, LettuceConnectionFactory.class);
     }

@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure.internal.s3;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.SuspendableClient;
 import io.leasehold.s3.S3Stores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
@@ -59,7 +60,9 @@ public final class S3StoreFactory extends ServerStoreFactory {
             return opening.apply(shared, settings.name());
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
-                    "The lease's " + e.getMessage() + ".", "Give the lease another name.", e);
+                    "The lease's " + e.getMessage() + ".",
+                    ChangeAdvice.UNLESS_IN_USE + "give the lease another name.",
+                    e);
         }
     }
 
@@ -67,14 +70,15 @@ public final class S3StoreFactory extends ServerStoreFactory {
         if (bucket == null || !StringUtils.hasText(bucket)) {
             throw new LeaseConfigurationException(
                     "lease.s3.bucket is not set, but the lease or its state is kept in S3.",
-                    "Set it to the name of an existing bucket.");
+                    ChangeAdvice.UNLESS_IN_USE + "set it to the name of an existing bucket.");
         }
         try {
             return new S3Stores.Options(bucket, prefix, timeout);
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
                     "lease.s3." + e.getMessage() + ".",
-                    "Set lease.s3.bucket to the name of a bucket in one region, and lease.s3.prefix to a path such as "
+                    ChangeAdvice.UNLESS_IN_USE
+                            + "set lease.s3.bucket to the name of a bucket in one region, and lease.s3.prefix to a path such as "
                             + S3Stores.Options.DEFAULT_PREFIX + ".",
                     e);
         }
@@ -93,7 +97,8 @@ public final class S3StoreFactory extends ServerStoreFactory {
         if (clients.stream().findAny().isPresent()) {
             throw new LeaseConfigurationException(
                     "There are several S3Client beans, so Leasehold can't choose one for the lease.",
-                    "Mark one of them as @Primary, or define a LeaseStore bean, and a StateStore bean for a state.");
+                    "Mark one of them as @Primary: for a lease in use, the one that reaches it."
+                            + " Or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         if (ownClient == null) {
             ownClient = new OwnS3Client(new SuspendableClient<>(clientSettings::newClient, S3Client::close));
