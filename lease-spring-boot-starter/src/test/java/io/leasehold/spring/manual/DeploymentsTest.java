@@ -6,11 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.support.FakeStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,6 +99,44 @@ class DeploymentsTest {
                     assertThat(moved.getBean(FakeStream.class).reading(0).position())
                             .contains("41");
                 });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease.store=file", "lease.state.store=file"})
+    void instancesWithoutWorkMoveThePositionsOfPartitions(String change, @TempDir Path directory) {
+        ApplicationContextRunner old = shop.withPropertyValues("lease.leases.orders.partitions=2");
+        ApplicationContextRunner moved = old.withPropertyValues(
+                change, change.contains("state") ? "lease.state.path=" + directory : "lease.file.path=" + directory);
+        List<Integer> numbers = List.of(0, 1);
+        Map<Integer, Map<String, String>> exported = new HashMap<>();
+        old.withBean("orderStream", FakeStream.class).run(working -> {
+            awaitPartitions(working);
+            for (int number : numbers) {
+                working.getBean(FakeStream.class).reading(number).handle("4" + number, () -> {});
+            }
+        });
+
+        old.run(idle -> numbers.forEach(
+                number -> exported.put(number, awaitPartitions(idle).checkpoints(number))));
+        shop.withPropertyValues("lease.enabled=false")
+                .run(console -> console.getBean(JdbcClient.class)
+                        .sql("update lease set state = ''")
+                        .update());
+        moved.run(idle -> exported.forEach(awaitPartitions(idle)::replaceCheckpoints));
+
+        moved.withBean("orderStream", FakeStream.class).run(working -> {
+            awaitPartitions(working);
+            for (int number : numbers) {
+                assertThat(working.getBean(FakeStream.class).reading(number).position())
+                        .contains("4" + number);
+            }
+        });
+    }
+
+    private Partitions awaitPartitions(ApplicationContext context) {
+        Partitions partitions = context.getBean(Partitions.class);
+        clock.advanceUntil(() -> partitions.held().size() == 2);
+        return partitions;
     }
 
     @Test
