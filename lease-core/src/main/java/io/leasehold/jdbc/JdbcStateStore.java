@@ -225,7 +225,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
             Dialect dialect = dialect();
             TableFacts facts = call(session -> TableFacts.read(session, dialect, table));
             Storage storage = facts.since(termTable);
-            // No restore outlasts its server. Such a table was only rebuilt, and a crash has lost its last writes.
+            // A restart of the server aborts a restore, so a table from before the restart isn't being restored.
+            // It was rebuilt, as by OPTIMIZE TABLE, and a crash has lost its last writes.
             return storage == Storage.RESTORING && call(session -> dialect.predatesStart(session, facts.creation()))
                     ? Storage.REPLACED
                     : storage;

@@ -271,10 +271,10 @@ public final class Partitions implements AutoCloseable {
      *
      * <ul>
      *   <li>With the same objects, such as {@code this}, the call repeats the running one, and skips the partition.
-     *   <li>With other objects, the call waits for its turn.
-     *   <li>With an equal number, string or other {@link Comparable} value, it waits too. Up to 32 such calls that begin within a
-     *       second all run, if each takes less than a second. Otherwise only one keeps waiting, and the others skip the
-     *       partition, which is logged once.
+     *   <li>With other values or objects, the call waits for its turn. Objects are compared by identity, even strings.
+     *   <li>With the same primitive value, or the same instance of a string or another {@link Comparable}, it waits too.
+     *       Up to 32 such calls that begin within a second all run, if each takes less than a second. Otherwise only one keeps
+     *       waiting, and the others skip the partition, which is logged once.
      *   <li>With another implementation of a functional interface, it is a different action, and runs at once.
      * </ul>
      *

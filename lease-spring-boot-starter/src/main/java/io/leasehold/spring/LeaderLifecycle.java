@@ -147,8 +147,8 @@ public final class LeaderLifecycle
      * @param name see {@link JobStatus#name()}
      * @param time the current time, or a past scheduled time
      * @return whether a run follows, and for which time
-     * @throws IllegalArgumentException if the time is more than a minute ahead or before 1970, or if it is no scheduled time,
-     *     and precedes one that has failed or was missed
+     * @throws IllegalArgumentException if the time is more than a minute ahead or before 1970. Also if a later scheduled
+     *     run has failed or was missed, unless the time matches the job's cron expression
      */
     public JobRun runJob(String name, Instant time) {
         return managed.operations().run(name, time).run();

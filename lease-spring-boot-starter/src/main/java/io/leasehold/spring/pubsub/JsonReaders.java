@@ -135,10 +135,11 @@ final class JsonReaders {
     }
 
     /**
-     * A type that is written with Jackson 2 may depend on the settings of that version's bean, and Jackson 3 would misread it
-     * without an error. That bean therefore comes first.
+     * Reads with the Jackson 2 mapper, and with the Jackson 3 mapper if that fails. Jackson 2 comes first, because the type may
+     * depend on its settings, and Jackson 3 would then misread it without an error.
      *
-     * @param ignoresFields whether the type can keep that bean from noticing another naming strategy
+     * @param ignoresFields whether the type ignores unknown fields. Jackson 2 then wouldn't fail on names in another style, so
+     *     Jackson 3 comes first if only its mapper has a naming strategy
      */
     private static <T> ThrowingFunction<byte[], T> withEither(
             ObjectMapper newer, Object older, Class<T> type, boolean ignoresFields, ListableBeanFactory beans) {
@@ -243,7 +244,7 @@ final class JsonReaders {
             throw new LeaseConfigurationException(
                     "Pub/Sub messages can't be read as " + type.getName() + ", because Jackson 3 can't be loaded: " + e
                             + ".",
-                    "Define an ObjectMapper bean of Jackson 2 or a PubSubMessageConverter bean, or use Spring Boot 3.5.13 or later.");
+                    "Define a Jackson 2 ObjectMapper bean or a PubSubMessageConverter bean, or use Spring Boot 3.5.13 or later.");
         }
     }
 

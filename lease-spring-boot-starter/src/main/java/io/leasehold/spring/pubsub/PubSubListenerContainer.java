@@ -31,8 +31,8 @@ import org.springframework.util.function.ThrowingFunction;
  * instance doesn't lead. The handler's transactions are fenced if the lease's state is in their database. A hand-over
  * waits for the running messages, and leaves the prefetched ones to the next leader.
  *
- * <p>While the handler fails for different messages and succeeds for none, the container delays its nacks. After a ttl it counts as
- * failed, and the leader offers the lease to the other instances.
+ * <p>While the handler fails for different messages and succeeds for none, the container delays its nacks. If that lasts for a ttl
+ * and at least five messages have failed, it counts as failed, and the leader offers the lease to the other instances.
  *
  * <p>The container doesn't guarantee order or a single delivery: Google's client calls the handler on several threads, and Pub/Sub
  * can deliver a message again. Thread-safe.

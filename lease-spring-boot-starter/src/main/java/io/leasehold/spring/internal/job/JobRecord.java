@@ -139,7 +139,10 @@ record JobRecord(
         return after(run, run.request != null && run.request.isExtra ? next : following, run.time, threw, now);
     }
 
-    /** A repeat that has rolled back doesn't record its request, which would count as served by the earlier commit. */
+    /**
+     * Records a run that has rolled back. If it was to repeat a committed run, the operator's request isn't stored.
+     * Otherwise {@link #hasServed} would see the earlier commit, and a retry of the request would start nothing.
+     */
     JobRecord withFailure(Run run, Instant now) {
         boolean repeats = run.request != null && run.request.repeats;
         return after(repeats ? new Run(run.time, null, run.thrown) : run, next, completed, true, now);
