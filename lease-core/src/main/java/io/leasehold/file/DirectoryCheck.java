@@ -267,7 +267,7 @@ final class DirectoryCheck {
         if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             throw unsuitable(
                     "is on a file system without POSIX semantics, which the file store does not support yet (Windows)",
-                    "Run on Linux or macOS, or use another store.",
+                    "Run on Linux or macOS, or, for a new lease, use another store.",
                     null);
         }
     }

@@ -263,7 +263,7 @@ final class EpochDirectory {
                             + leaseName + "'",
                     marker.kind().equals(kind.text)
                             ? keepName(marker.lease())
-                            : ChangeAdvice.UNLESS_IN_USE + "give the lease and its state separate directories.",
+                            : ChangeAdvice.UNLESS_IN_USE + "give the lease, and its state, a directory of its own.",
                     null);
         }
         return marker.id();
@@ -272,8 +272,8 @@ final class EpochDirectory {
     private static String keepName(String name) {
         return "Set lease.name=" + name.replaceAll("\\p{Cc}", "?")
                 + " to keep that lease and its checkpoints, if you have renamed the"
-                + " application or the lease. With lease.leases, restore the old name there instead. Only a lease for"
-                + " other work needs a directory of its own." + ChangeAdvice.HOW_TO_MOVE;
+                + " application or the lease. With lease.leases, restore the old name there instead. A lease for other work, or one"
+                + " that you rename on purpose, needs a directory of its own." + ChangeAdvice.HOW_TO_MOVE;
     }
 
     /** Creates the directory marker unless it exists. Refuses a directory that isn't empty. */

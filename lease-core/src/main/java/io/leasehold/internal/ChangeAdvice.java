@@ -8,9 +8,10 @@ public final class ChangeAdvice {
 
     /** Follows a remedy that moves a lease or its state. */
     public static final String HOW_TO_MOVE =
-            " Never rename or move a lease or its state in a rolling update. To move the"
-                    + " state, first pause the work and export the state on the old leader. Then stop all instances, start the new"
-                    + " ones with lease.start-paused=true, import the state, and resume. See recovery.md, also for partitions.";
+            " Never rename or move a lease or its state in a rolling update. To move the state, first pause the work and"
+                    + " export the state on the old leader. Then stop all instances. If the lease stays in its place, empty its"
+                    + " field 'state'. Start with lease.start-paused=true, import the state, resume, and remove that property."
+                    + " Interval jobs can then run again at once. Partitions and rollbacks need the steps in recovery.md.";
 
     private ChangeAdvice() {}
 }

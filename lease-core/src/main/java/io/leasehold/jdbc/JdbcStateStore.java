@@ -184,7 +184,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private StateStoreException unreadable(String why) {
         return new StateStoreException("The state at " + location() + " cannot be understood (" + why
-                + "). Restore its row from a backup, or delete the row to start with an empty state.");
+                + "). Restore its row from a backup, or delete the row to start with an empty state."
+                + " In that case, also empty the lease's field 'state', and expect all work to run again.");
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.leasehold.jdbc;
 
 import io.leasehold.internal.Causes;
-import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.refusal.Refusals;
 import io.leasehold.internal.sql.SqlFailure;
 import java.sql.SQLException;
@@ -49,8 +48,9 @@ final class Remedies {
     String of(SQLException failure) {
         return switch (SqlFailure.of(failure)) {
             case NO_TABLE ->
-                "There is no table " + table + " that this user can see. " + ChangeAdvice.UNLESS_IN_USE
-                        + "create it with the script"
+                "There is no table " + table + " that this user can see. If the lease is already in use, undo any"
+                        + " change of its location, or stop all instances and restore the table. For a new lease or a planned"
+                        + " move, create it with the script"
                         + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. The Spring Boot starter creates"
                         + " it if lease.jdbc.initialize-schema is always, and the application has spring-boot-starter-jdbc."
                         + " In a test, set lease.store=none instead. Never do that in production with several"

@@ -103,9 +103,13 @@ final class MongoDocuments implements VersionedStore {
             return null;
         }
         if (!(document.get(VALUE) instanceof BsonString text)) {
-            throw new MongoCalls.Failure("The document " + key + " is damaged: its field '" + VALUE
-                    + "' is not a string. Restore the document, or delete it"
-                    + (isLease(key) ? " after one ttl." : " to begin with an empty state."));
+            throw new MongoCalls.Failure(
+                    "The document " + key + " is damaged: its field '" + VALUE
+                            + "' is not a string. Restore the document, or delete it"
+                            + (isLease(key)
+                                    ? " after one ttl."
+                                    : " to begin with an empty state."
+                                            + " In that case, also empty the lease's field 'state', and expect all work to run again."));
         }
         return new VersionedValue(text.getValue().getBytes(UTF_8), text.getValue());
     }

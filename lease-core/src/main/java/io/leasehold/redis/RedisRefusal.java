@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.ChangeAdvice;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -21,7 +22,10 @@ enum RedisRefusal {
     NOREPLICAS("The server has fewer replicas than min-replicas-to-write requires.", false),
     BUSY("Another client's script keeps the server busy.", false),
     CLUSTERDOWN("The cluster does not serve the lease's slot. Check CLUSTER INFO.", true),
-    MOVED("The server is part of a Redis Cluster, which is not supported. Use Redis without cluster mode.", true),
+    MOVED(
+            "The server is part of a Redis Cluster, which is not supported. Use Redis without cluster mode."
+                    + ChangeAdvice.HOW_TO_MOVE,
+            true),
     WRONGTYPE(
             "The key holds data that isn't a lease. Delete it if nothing else needs it."
                     + " Only for a new lease, you can choose another key prefix instead.",

@@ -186,7 +186,8 @@ public final class RedisStateStore extends ConditionalStateStore {
 
     private StateStoreException damaged(String found) {
         return new StateStoreException("The state at " + location() + " cannot be understood (" + found
-                + "). Restore the key from a backup, or delete it to begin with an empty state.");
+                + "). Restore the key from a backup, or delete it to begin with an empty state."
+                + " In that case, also empty the lease's field 'state', and expect all work to run again.");
     }
 
     static String version(StateRecord record) {

@@ -75,7 +75,8 @@ public class VersionedStateStore extends ConditionalStateStore {
         } catch (Json.UnreadableException e) {
             throw new StateStoreException(
                     "The state at " + location() + " is damaged: " + e.getMessage()
-                            + ". Restore it, or delete it to begin with an empty state.",
+                            + ". Restore it, or delete it to begin with an empty state."
+                            + " In that case, also empty the lease's field 'state', and expect all work to run again.",
                     e);
         }
     }

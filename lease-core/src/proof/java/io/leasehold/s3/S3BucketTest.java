@@ -100,7 +100,7 @@ class S3BucketTest {
         String message = "The bucket '" + name + "' doesn't exist";
         assertThatThrownBy(stores.lease(name)::check)
                 .isInstanceOf(LeaseConfigurationException.class)
-                .hasMessageContainingAll(message, "Create it");
+                .hasMessageContainingAll(message, "create it for a new lease");
         assertThatThrownBy(stores.lease(name)::read)
                 .isInstanceOf(LeaseStoreException.class)
                 .hasMessageContaining(message);

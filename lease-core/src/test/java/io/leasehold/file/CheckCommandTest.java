@@ -57,7 +57,9 @@ class CheckCommandTest {
 
     @Test
     void aPathThatTheStoreRefusesFailsWithItsMessage() throws Exception {
-        requireFail(temporary.resolve("none").resolve("lease"), "Create " + temporary.resolve("none"));
+        requireFail(
+                temporary.resolve("none").resolve("lease"),
+                "Only for a new lease, create " + temporary.resolve("none"));
         requireFail(Path.of("lease"), "Use the absolute path");
         requireFail(Path.of("/proc/lease"), "");
     }

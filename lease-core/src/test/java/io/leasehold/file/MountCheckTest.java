@@ -85,7 +85,10 @@ class MountCheckTest {
 
         assertLeads(opened);
 
-        assertThat(log.messages(Level.ERROR)).singleElement().asString().contains("rclone", "Use a local disk or NFS");
+        assertThat(log.messages(Level.ERROR))
+                .singleElement()
+                .asString()
+                .contains("rclone", "copy the directory to a local disk or NFS");
     }
 
     @ParameterizedTest

@@ -4,16 +4,17 @@ import io.leasehold.internal.ChangeAdvice;
 
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
-    NO_DATABASE("the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb)."
-            + ChangeAdvice.HOW_TO_MOVE + " The transaction manager must be a bean"),
+    NO_DATABASE(
+            "the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb). The transaction manager must be a bean."
+                    + NotFenced.MOVE),
     IN_TEST("that is expected in a test, which keeps the state in memory"),
     OTHER_CLIENT(
-            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb."
-                    + ChangeAdvice.HOW_TO_MOVE + " Use the primary MongoClient bean for both"),
+            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb, and use the primary MongoClient bean for both."
+                    + NotFenced.MOVE),
     OTHER_DATABASE(
-            "the transaction's connection can't update the state table. Name its current schema in lease.jdbc.state-table,"
-                    + " and grant select and update on it. If it is in another database, move it."
-                    + ChangeAdvice.HOW_TO_MOVE + " The property for that is lease.jdbc.data-source"),
+            "the transaction's connection can't update the state table. Grant select and update on it, and name its current"
+                    + " schema in lease.jdbc.state-table. If it is in another database, move it (lease.jdbc.data-source)."
+                    + NotFenced.MOVE),
     NO_CONNECTION(
             "the transaction manager exposes no JDBC connection. A state in a SQL database needs a JDBC, JPA or JTA transaction"),
     REACTIVE(
@@ -40,6 +41,8 @@ enum NotFenced {
     STANDALONE(
             "MongoDB is a standalone server, so every transaction fails. Transactions need a replica set, which may have a single"
                     + " member. Start mongod with --replSet, and run rs.initiate()");
+
+    private static final String MOVE = ChangeAdvice.HOW_TO_MOVE + " Check the result with --lease.check";
 
     private final String reason;
 

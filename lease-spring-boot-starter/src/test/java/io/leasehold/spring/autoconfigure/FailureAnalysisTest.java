@@ -87,7 +87,7 @@ class FailureAnalysisTest {
 
         assertThat(output)
                 .contains("neither lease.name nor spring.application.name is set")
-                .contains("Set spring.application.name");
+                .contains("set spring.application.name");
     }
 
     @Test
@@ -148,7 +148,7 @@ class FailureAnalysisTest {
     void aMissingPathIsExplained(CapturedOutput output) {
         refuse("lease.name=orders", "lease.store=file");
 
-        assertThat(output).contains("lease.file.path is not set").contains("Set lease.file.path to a directory");
+        assertThat(output).contains("lease.file.path is not set").contains("set lease.file.path to a directory");
     }
 
     @Test
@@ -175,7 +175,7 @@ class FailureAnalysisTest {
 
         assertThat(output)
                 .contains("lease.store is '" + store + "', which requires")
-                .contains("Or set lease.store to another store");
+                .contains("For a new lease, you can also set lease.store to another store");
     }
 
     @Test

@@ -194,7 +194,10 @@ class PropertySpellingTest {
                 .run(context -> assertThat(leases(context))
                         .extracting(LeaseSettings::name)
                         .containsExactly(name));
-        assertThat(warnings(output)).singleElement().asString().contains(key, cause, "already be stored");
+        assertThat(warnings(output))
+                .singleElement()
+                .asString()
+                .contains(key, cause, "Keep this value if the lease is in use");
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.sql.Dialects;
 import io.leasehold.store.LeaseConfigurationException;
 import java.sql.Connection;
@@ -26,7 +27,7 @@ final class SqlScripts {
                         "lease.jdbc.initialize-schema is set, but Leasehold has no script for the database "
                                 + Dialects.describeServer(connection) + ", and is not tested with it.",
                         "Use PostgreSQL, MySQL, MariaDB or H2, or another store. To try this database, create the tables"
-                                + " yourself and remove the property.");
+                                + " yourself and remove the property." + ChangeAdvice.HOW_TO_MOVE);
             }
             return location.replace("@@platform@@", name);
         } catch (SQLException e) {

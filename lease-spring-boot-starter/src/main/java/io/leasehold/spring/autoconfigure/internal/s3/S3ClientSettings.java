@@ -105,7 +105,7 @@ public final class S3ClientSettings {
     private static LeaseConfigurationException invalidEndpoint(String endpoint, @Nullable Throwable cause) {
         return new LeaseConfigurationException(
                 "lease.s3.endpoint is '" + endpoint + "': it must be an http or https URL with a valid host name.",
-                "Set it to a URL such as https://s3.example.com:8333, or remove it to use AWS.",
+                "Set it to a URL such as https://s3.example.com:8333, or remove it to use AWS. A lease in use must keep its server.",
                 cause);
     }
 }
