@@ -13,6 +13,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster;
 import io.leasehold.spring.internal.job.WaitingCall;
 import io.leasehold.spring.internal.transaction.EarlyRollback;
+import io.leasehold.spring.internal.work.LeaderContext;
 import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -21,8 +22,11 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -102,6 +106,21 @@ class OldSnapshotTest {
 
         assertThat(invoices()).isEqualTo(5);
         assertThatThrownBy(call::get).hasMessageContaining("is still running");
+    }
+
+    /** A failed message would find the job busy with another message at each retry, until its container dropped it. */
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aMessageThatHasUsedATableWaitsWithAWarning(CapturedOutput log) throws Exception {
+        assertServed(callDuringRun(
+                jobs::joining,
+                () -> {
+                    LeaderContext.markAsMessage();
+                    jdbc.update("insert into orders values (6, true)");
+                },
+                () -> {}));
+
+        assertThat(log).contains("can repeat the work");
     }
 
     @Test

@@ -14,9 +14,10 @@ public final class JobBusyException extends IllegalStateException {
     JobBusyException(LeaderOnlyMethod job, CompletableFuture<?> endOfRun) {
         super(
                 "The job " + job
-                        + " is still running. A caller waits with a database connection for only 45 seconds, and"
+                        + " is still running, or a hand-over began while a message waited for it."
+                        + " A caller waits with a database connection for only 45 seconds, and"
                         + " such callers may take only a third of the pool. On MySQL and MariaDB, it waits for only a"
-                        + " second if it has used a table at repeatable read. Call the job outside the transaction, or make it @Async");
+                        + " second if its transaction may have a snapshot. Call the job outside the transaction, or make it @Async");
         this.endOfRun = endOfRun;
     }
 

@@ -11,7 +11,9 @@ import io.leasehold.spring.internal.work.LeaderContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -32,6 +34,8 @@ final class JobPermits {
 
     /** The nested calls that keep a connection for longer than a second. */
     private final AtomicInteger longWaits = new AtomicInteger();
+
+    private final Set<LeaderOnlyMethod> warnedOfSnapshot = ConcurrentHashMap.newKeySet();
 
     /** The first permit of each job is granted, and the others wait. */
     private final List<Permit> queue = new ArrayList<>();
@@ -86,7 +90,7 @@ final class JobPermits {
 
         /**
          * Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first, or if
-         * the thread holds a connection and has waited for {@link HeldConnections#LONGEST_WAIT}.
+         * the thread holds a connection and may not wait any longer, or if its message has to go to the next leader.
          *
          * @param nested whether the call is part of the leader's work, which may keep its connection for longer
          */
@@ -104,7 +108,7 @@ final class JobPermits {
                         term,
                         method);
                 await(CompletableFuture.anyOf(granted, ended));
-            } else if (limited && nested && !granted.isDone() && !mayReadOldSnapshot()) {
+            } else if (limited && nested && !granted.isDone() && !failsForOldSnapshot()) {
                 // The running job, the lease and the requests keep two thirds of the pool.
                 int allowed = ThreadTransaction.poolSize() / 3;
                 if (longWaits.getAndUpdate(count -> count < allowed ? count + 1 : count) < allowed) {
@@ -114,7 +118,8 @@ final class JobPermits {
                         longWaits.decrementAndGet();
                     }
                     // Another run would delay the hand-over. The message rolls back, and goes to the next leader.
-                    if (context.isInMessageOfEndingTerm() && ThreadTransaction.isActive()) {
+                    Lease ofMessage = context.termOfMessage();
+                    if (ofMessage != null && ofMessage.isSurrendering() && ThreadTransaction.isActive()) {
                         return false;
                     }
                 }
@@ -122,9 +127,24 @@ final class JobPermits {
             return granted.isDone() && term.isHeld();
         }
 
-        /** The job would then miss the rows of the running call, and repeat its work. */
-        private boolean mayReadOldSnapshot() {
-            return ThreadTransaction.HAS_JDBC && Snapshots.mayHideCommitsFrom(method.method(), method.type());
+        /**
+         * With the caller's snapshot, the job would miss the rows of the running call, and repeat its work. A message or an
+         * asynchronous call gets only a warning: the snapshot isn't certain, and a failure could lose that work.
+         */
+        private boolean failsForOldSnapshot() {
+            if (!ThreadTransaction.HAS_JDBC || !Snapshots.mayHideCommitsFrom(method.method(), method.type())) {
+                return false;
+            }
+            boolean couldBeLost = context.termOfMessage() != null || context.wasQueued();
+            if (couldBeLost && warnedOfSnapshot.add(method)) {
+                LOG.warn(
+                        "{}: a transaction that has used a table waits for the job {}. At repeatable read, the job then reads"
+                                + " that transaction's snapshot, and can repeat the work of its current run. Call the job outside"
+                                + " the transaction, make it @Async, or use read committed. This is logged once for each job",
+                        term,
+                        method);
+            }
+            return !couldBeLost;
         }
 
         /** Completes when the running call or the term has ended. */

@@ -73,14 +73,14 @@ public final class LeaderContext {
         return false;
     }
 
-    /** Whether this is part of a message whose term is ending, so that a failure leaves it to the next leader. */
-    public boolean isInMessageOfEndingTerm() {
+    /** The term of the message that waits for this work, or null if there is none. */
+    public @Nullable Lease termOfMessage() {
         for (Work each = work; each != null && !each.queued; each = each.outer) {
             if (each.isMessage) {
-                return each.of.term().isSurrendering();
+                return each.of.term();
             }
         }
-        return false;
+        return null;
     }
 
     /** Whether the call was admitted during a drain only because other work was running. It doesn't prolong the drain for others. */
