@@ -13,11 +13,11 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster;
 import io.leasehold.spring.internal.job.WaitingCall;
 import io.leasehold.spring.internal.transaction.EarlyRollback;
-import io.leasehold.spring.internal.work.LeaderContext;
 import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -53,9 +53,15 @@ class OldSnapshotTest {
     private final JdbcTemplate jdbc;
     private final TransactionTemplate transaction;
     private final Jobs jobs;
+    private Consumer<Runnable> caller;
 
     static class Jobs {
         private volatile Runnable body = () -> {};
+        private volatile Runnable callingBody = () -> {};
+
+        public void setCallingBody(Runnable next) {
+            callingBody = next;
+        }
 
         public void setBody(Runnable next) {
             body = next;
@@ -76,6 +82,12 @@ class OldSnapshotTest {
         }
 
         @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        public void calling() {
+            callingBody.run();
+        }
+
+        @LeaderOnly
         public void onLeader(Runnable work) {
             work.run();
         }
@@ -92,6 +104,10 @@ class OldSnapshotTest {
         jdbc.update("insert into orders (id) values (1), (2), (3), (4), (5)");
         jobs = context.getBean(Jobs.class);
         jobs.setBody(this::bill);
+        caller = work -> {
+            jobs.setCallingBody(work);
+            jobs.calling();
+        };
     }
 
     @AfterEach
@@ -111,14 +127,10 @@ class OldSnapshotTest {
     /** A failed message would find the job busy with another message at each retry, until its container dropped it. */
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void aMessageThatHasUsedATableWaitsWithAWarning(CapturedOutput log) throws Exception {
-        assertServed(callDuringRun(
-                jobs::joining,
-                () -> {
-                    LeaderContext.markAsMessage();
-                    jdbc.update("insert into orders values (6, true)");
-                },
-                () -> {}));
+    void aCallerThatIsNoJobWaitsWithAWarning(CapturedOutput log) throws Exception {
+        caller = jobs::onLeader;
+
+        assertServed(callDuringRun(jobs::joining, () -> jdbc.update("insert into orders values (6, true)"), () -> {}));
 
         assertThat(log).contains("can repeat the work");
     }
@@ -189,7 +201,7 @@ class OldSnapshotTest {
         await().until(() -> billed.availablePermits() == 1);
         Future<Boolean> call = WaitingCall.afterFirstSecond(
                 context,
-                () -> jobs.onLeader(() -> transaction.executeWithoutResult(status -> {
+                () -> caller.accept(() -> transaction.executeWithoutResult(status -> {
                     // As in a scheduled run.
                     EarlyRollback.detectIn(status);
                     before.run();

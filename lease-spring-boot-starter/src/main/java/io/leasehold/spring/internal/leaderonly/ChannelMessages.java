@@ -1,6 +1,5 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.work.LeaseWork;
 import io.leasehold.spring.internal.work.MessageCounts;
 import java.lang.reflect.Method;
@@ -20,7 +19,6 @@ final class ChannelMessages {
     @Nullable
     Object handle(MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease) throws Throwable {
         MessageCounts counts = lease.admission().messageCountsOf(annotated.shortName());
-        LeaderContext.markAsMessage();
         try {
             Object result = invocation.proceed();
             counts.countHandled();

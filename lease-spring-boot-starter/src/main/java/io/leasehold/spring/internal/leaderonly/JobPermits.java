@@ -40,9 +40,18 @@ final class JobPermits {
     /** The first permit of each job is granted, and the others wait. */
     private final List<Permit> queue = new ArrayList<>();
 
-    /** Creates the permit of the current thread's call. It has to be released even if it wasn't acquired. */
-    Permit newPermit(Lease term, @Nullable Object bean, LeaderOnlyMethod method, CompletableFuture<Void> released) {
-        return new Permit(term, bean, method, released);
+    /**
+     * Creates the permit of the current thread's call. It has to be released even if it wasn't acquired.
+     *
+     * @param nested whether the call is part of the leader's work, which may keep its connection for longer
+     */
+    Permit newPermit(
+            Lease term,
+            @Nullable Object bean,
+            LeaderOnlyMethod method,
+            boolean nested,
+            CompletableFuture<Void> released) {
+        return new Permit(term, bean, method, nested, released);
     }
 
     /** The end of the call that has the permit in the current term. */
@@ -61,15 +70,22 @@ final class JobPermits {
         private final Lease term;
         private final @Nullable Object bean;
         private final LeaderOnlyMethod method;
+        private final boolean nested;
         private final Thread thread = Thread.currentThread();
         private final LeaderContext context = LeaderContext.current();
         private final CompletableFuture<Void> granted = new CompletableFuture<>();
         private final CompletableFuture<Void> released;
 
-        private Permit(Lease term, @Nullable Object bean, LeaderOnlyMethod method, CompletableFuture<Void> released) {
+        private Permit(
+                Lease term,
+                @Nullable Object bean,
+                LeaderOnlyMethod method,
+                boolean nested,
+                CompletableFuture<Void> released) {
             this.term = term;
             this.bean = bean;
             this.method = method;
+            this.nested = nested;
             this.released = released;
         }
 
@@ -91,10 +107,8 @@ final class JobPermits {
         /**
          * Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first, or if
          * the thread holds a connection and may not wait any longer, or if its message has to go to the next leader.
-         *
-         * @param nested whether the call is part of the leader's work, which may keep its connection for longer
          */
-        boolean acquire(LeaseRuntime runtime, boolean nested) {
+        boolean acquire(LeaseRuntime runtime) {
             if (!enqueue()) {
                 return true;
             }
@@ -128,15 +142,18 @@ final class JobPermits {
         }
 
         /**
-         * With the caller's snapshot, the job would miss the rows of the running call, and repeat its work. A message or an
-         * asynchronous call gets only a warning: the snapshot isn't certain, and a failure could lose that work.
+         * With the caller's snapshot, the job would miss the rows of the running call, and repeat its work. Only another
+         * job fails for that. The snapshot isn't certain, and a failure could lose a message, so others get a warning.
          */
         private boolean failsForOldSnapshot() {
             if (!ThreadTransaction.HAS_JDBC || !Snapshots.mayHideCommitsFrom(method.method(), method.type())) {
                 return false;
             }
-            boolean couldBeLost = context.termOfMessage() != null || context.wasQueued();
-            if (couldBeLost && warnedOfSnapshot.add(method)) {
+            boolean fails;
+            synchronized (queue) {
+                fails = queue.stream().anyMatch(run -> !run.nested && isPartOf(run));
+            }
+            if (!fails && warnedOfSnapshot.add(method)) {
                 LOG.warn(
                         "{}: a transaction that has used a table waits for the job {}. At repeatable read, the job then reads"
                                 + " that transaction's snapshot, and can repeat the work of its current run. Call the job outside"
@@ -144,7 +161,7 @@ final class JobPermits {
                         term,
                         method);
             }
-            return !couldBeLost;
+            return fails;
         }
 
         /** Completes when the running call or the term has ended. */

@@ -151,13 +151,12 @@ public final class LeaderOnlyAdvice {
             Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, boolean nested) throws Throwable {
         LeaseWork lease = leases.resolve(annotated);
         ScheduledRun run = ScheduledRun.of(invocation);
-        JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated, new RunEnd(run));
+        JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated, nested, new RunEnd(run));
         boolean acquired = false;
         try {
             boolean yields = run != null && !run.waitsForOtherRun();
-            acquired = yields
-                    ? permit.tryAcquire(Objects.requireNonNull(run)::yieldTo)
-                    : permit.acquire(lease.runtime(), nested);
+            acquired =
+                    yields ? permit.tryAcquire(Objects.requireNonNull(run)::yieldTo) : permit.acquire(lease.runtime());
             if (acquired) {
                 return run(term, invocation);
             } else if (yields) {
