@@ -11,6 +11,7 @@ import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.listener.Acknowledgements;
 import io.leasehold.spring.internal.listener.LeaderContainer;
 import io.leasehold.spring.internal.listener.MessageObserver;
+import io.leasehold.spring.internal.listener.RedeliveringContainer;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StarterSwitch;
@@ -26,7 +27,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.util.function.ThrowingConsumer;
 
 /** The subscriber of a {@link PubSubListenerContainer}, and the guard in front of its handler. Thread-safe. */
-final class PubSubListener extends ListenerContainer implements LeaderContainer, RetryingContainer {
+final class PubSubListener extends ListenerContainer
+        implements LeaderContainer, RedeliveringContainer, RetryingContainer {
     private enum Reply {
         ACK,
         NACK,
@@ -144,6 +146,11 @@ final class PubSubListener extends ListenerContainer implements LeaderContainer,
     private void awaitAcknowledgements() {
         Acknowledgements.awaitSent(
                 name(), this::awaitQuiet, subscription::isFlushing, subscription::finishedPrefetched);
+    }
+
+    @Override
+    public boolean redelivers() {
+        return true;
     }
 
     @Override

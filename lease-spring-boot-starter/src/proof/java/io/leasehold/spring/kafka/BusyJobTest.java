@@ -23,7 +23,6 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -86,12 +85,14 @@ class BusyJobTest {
         }
     }
 
-    @Test
-    void aShutdownLeavesTheWaitingRecordsToTheNextLeader() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aShutdownLeavesTheWaitingRecordsToTheNextLeaderUnlessTheyWouldBeLost(boolean autoCommit) {
         String topic = "orders-" + UUID.randomUUID();
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         try (JobCluster cluster = new JobCluster()) {
             configure(cluster, topic, PARTITIONS);
+            cluster.set("spring.kafka.consumer.enable-auto-commit=" + autoCommit);
             JobCluster.Instance leader = cluster.lead("01 00:00", Job.class, Orders.class, Seen.class);
             Seen seen = leader.context().getBean(Seen.class);
             Lease term = leader.lease().current().orElseThrow();
@@ -108,11 +109,12 @@ class BusyJobTest {
                 end.complete(true);
             }
             stopped.join();
-            assertThat(cluster.runs()).hasSize(1);
+            assertThat(cluster.runs()).hasSize(autoCommit ? 4 : 1);
 
-            cluster.lead("01 00:01", Job.class, Orders.class, Seen.class);
-
-            await().untilAsserted(() -> assertThat(cluster.runs()).hasSize(1 + PARTITIONS));
+            if (!autoCommit) {
+                cluster.lead("01 00:01", Job.class, Orders.class, Seen.class);
+                await().untilAsserted(() -> assertThat(cluster.runs()).hasSize(1 + PARTITIONS));
+            }
         }
     }
 

@@ -72,7 +72,7 @@ public final class MessageGate {
     }
 
     /** See {@code ListenerContainer.enter()}. */
-    public void enter(BooleanSupplier containerRunning) {
+    public void enter(BooleanSupplier containerRunning, BooleanSupplier redelivers) {
         // Counted before the check, so that a step-down that begins after the check waits for this message.
         messages.begin();
         boolean begun = false;
@@ -82,7 +82,7 @@ public final class MessageGate {
                 if (!current.admission().beginMessage(FAILURE.get() == null, subject)) {
                     refuse(current, containerRunning);
                 }
-                LeaderContext.markAsMessage();
+                LeaderContext.markAsMessage(redelivers);
             }
             refusing.set(false);
             begun = true;

@@ -132,8 +132,7 @@ final class JobPermits {
                         longWaits.decrementAndGet();
                     }
                     // Another run would delay the hand-over. The message rolls back, and goes to the next leader.
-                    Lease ofMessage = context.termOfMessage();
-                    if (ofMessage != null && ofMessage.isSurrendering() && ThreadTransaction.isActive()) {
+                    if (context.canBeLeftToNextLeader() && ThreadTransaction.isActive()) {
                         return false;
                     }
                 }

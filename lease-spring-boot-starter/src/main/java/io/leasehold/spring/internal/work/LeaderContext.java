@@ -5,6 +5,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.RunningCalls;
 import io.leasehold.state.Transactions;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ public final class LeaderContext {
             TermWork of,
             boolean late,
             boolean queued,
-            boolean isMessage,
+            BooleanSupplier redelivered,
             RunningCalls.Call call,
             @Nullable Work outer) {}
 
@@ -73,14 +74,14 @@ public final class LeaderContext {
         return false;
     }
 
-    /** The term of the message that waits for this work, or null if there is none. */
-    public @Nullable Lease termOfMessage() {
+    /** Whether this is part of a message whose term is ending, and which the next leader gets if it fails. */
+    public boolean canBeLeftToNextLeader() {
         for (Work each = work; each != null && !each.queued; each = each.outer) {
-            if (each.isMessage) {
-                return each.of.term();
+            if (each.of.term().isSurrendering() && each.redelivered.getAsBoolean()) {
+                return true;
             }
         }
-        return null;
+        return false;
     }
 
     /** Whether the call was admitted during a drain only because other work was running. It doesn't prolong the drain for others. */
@@ -137,13 +138,13 @@ public final class LeaderContext {
 
     /** Begins a message or a call. {@link #exit()} must follow on the same thread. */
     static void enter(TermWork of, boolean late, boolean queued, RunningCalls.Call call) {
-        setWork(new Work(of, late, queued || current().wasQueued(), false, call, current().work));
+        setWork(new Work(of, late, queued || current().wasQueued(), () -> false, call, current().work));
     }
 
-    /** Marks the work that has just begun as a message. */
-    public static void markAsMessage() {
+    /** Marks the work that has just begun as a message, and says whether it is redelivered after a refusal. */
+    public static void markAsMessage(BooleanSupplier redelivered) {
         Work begun = Objects.requireNonNull(current().work);
-        setWork(new Work(begun.of, begun.late, begun.queued, true, begun.call, begun.outer));
+        setWork(new Work(begun.of, begun.late, begun.queued, redelivered, begun.call, begun.outer));
     }
 
     public static void exit() {
