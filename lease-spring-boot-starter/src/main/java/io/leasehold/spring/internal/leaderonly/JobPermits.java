@@ -141,7 +141,7 @@ final class JobPermits {
         }
 
         /**
-         * With the caller's snapshot, the job would miss the rows of the running call, and repeat its work. Only another
+         * With the caller's snapshot, the job would miss the rows of the running call, and repeat its work. Only a synchronous
          * job fails for that. The snapshot isn't certain, and a failure could lose a message, so others get a warning.
          */
         private boolean failsForOldSnapshot() {
@@ -150,7 +150,7 @@ final class JobPermits {
             }
             boolean fails;
             synchronized (queue) {
-                fails = queue.stream().anyMatch(run -> !run.nested && isPartOf(run));
+                fails = queue.stream().anyMatch(run -> !run.nested && !run.method.isAsync() && isPartOf(run));
             }
             if (!fails && warnedOfSnapshot.add(method)) {
                 LOG.warn(
