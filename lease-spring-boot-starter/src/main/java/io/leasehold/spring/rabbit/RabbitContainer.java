@@ -5,7 +5,6 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.AsyncListeners;
 import io.leasehold.spring.internal.listener.ListenerOwner;
-import io.leasehold.spring.internal.listener.RedeliveringContainer;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
-import org.springframework.amqp.core.AcknowledgeMode;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.core.MessagePostProcessor;
@@ -34,7 +32,7 @@ import org.springframework.core.PriorityOrdered;
  *
  * <p>During a {@linkplain RabbitStop stop}, the second check returns the prefetched messages to the queue.
  */
-final class RabbitContainer extends ListenerContainer implements ListenerOwner, RedeliveringContainer {
+final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(RabbitContainer.class);
 
     private final AbstractMessageListenerContainer container;
@@ -57,11 +55,6 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         this.failures = failures;
         this.connections = connections;
         this.stop = new RabbitStop(container, connections, phaseTimeout, runtime);
-    }
-
-    @Override
-    public boolean redelivers() {
-        return container.getAcknowledgeMode() == AcknowledgeMode.AUTO;
     }
 
     @Override
