@@ -60,8 +60,7 @@ final class Remedies {
                         ? Format1Table.remedy(table)
                         : "The table " + table + " doesn't have the columns that Leasehold needs. If it belongs to your"
                                 + " application and the lease is new, choose another name with " + property
-                                + ", or without Spring in"
-                                + " JdbcStores.Options. Otherwise compare it with the script"
+                                + ", or without Spring in JdbcStores.Options. Otherwise compare it with the script"
                                 + " io/leasehold/jdbc/schema-<database>.sql of the library's jar.";
             case DENIED ->
                 "The database user lacks a permission on table " + table + ". Grant it select, insert and update.";
@@ -71,8 +70,8 @@ final class Remedies {
                         + " data source, and whether that user may connect from this host.";
             case NO_DATABASE ->
                 "The server has no such database (" + SqlFailure.code(failure)
-                        + "). Unless the lease is new and you have yet to create it,"
-                        + " correct the data source's URL or the schema in " + property + ".";
+                        + "). Correct the data source's URL or the schema in " + property
+                        + ". For a new lease, create the database.";
             case READ_ONLY ->
                 "The database rejects writes, because it is a replica or was set to read-only. This doesn't mean that"
                         + " the lease is free. Connect to the primary, or wait until it accepts writes again.";
