@@ -3,7 +3,6 @@ package io.leasehold.spring.endpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.Gate;
 import io.leasehold.partition.Partition;
 import io.leasehold.spring.support.PartitionedApplication;
 import io.leasehold.spring.support.PartitionedApplication.Work;
@@ -97,24 +96,27 @@ class PartitionEndpointTest {
     void onWebFluxAnOperationGoesOnAfterItsClientHasGivenUp() throws Exception {
         Work work = new Work();
         try (PartitionedApplication owner = PartitionedApplication.start(
-                        database,
-                        work,
-                        WRITABLE,
-                        "spring.main.web-application-type=reactive",
-                        "spring.main.sources=" + Cancellations.class.getName());
-                Gate stopping = new Gate()) {
+                database,
+                work,
+                WRITABLE,
+                "spring.main.web-application-type=reactive",
+                "spring.main.sources=" + Cancellations.class.getName())) {
             owner.awaitHeld(2);
-            work.onEnd = partition -> stopping.pass();
+            CompletableFuture<Partition> stopping = new CompletableFuture<>();
+            work.onEnd = partition -> {
+                stopping.complete(partition);
+                work.hang();
+            };
             try (Socket client = new Socket(InetAddress.getLoopbackAddress(), owner.port())) {
                 String request = "POST /actuator" + FIRST + "/entries HTTP/1.1\r\nHost: localhost\r\n"
                         + "Content-Type: application/json\r\nContent-Length: 12\r\n\r\n{\"last\":\"1\"}";
                 client.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
-                stopping.awaitReached();
+                await().until(stopping::isDone);
             }
             await().untilAsserted(() -> assertThat(owner.context().getBean(Cancellations.class).first)
                     .isCompletedWithValue(SignalType.CANCEL));
 
-            stopping.open();
+            work.heal();
 
             await().until(() -> owner.partitions().checkpoints(0).equals(Map.of("last", "1")));
         }
