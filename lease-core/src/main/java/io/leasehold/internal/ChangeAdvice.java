@@ -13,5 +13,9 @@ public final class ChangeAdvice {
                     + " field 'state'. Start with lease.start-paused=true, import the state, resume, and remove that property."
                     + " Interval jobs can then run again at once. Partitions and rollbacks need the steps in recovery.md.";
 
+    /** Follows the advice to delete a damaged state. */
+    public static final String AFTER_DELETION =
+            " In that case, also empty the lease's field 'state', and expect all work to run again.";
+
     private ChangeAdvice() {}
 }

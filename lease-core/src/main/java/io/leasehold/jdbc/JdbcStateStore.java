@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.Texts;
 import io.leasehold.internal.json.Json;
@@ -185,7 +186,7 @@ public final class JdbcStateStore extends ConditionalStateStore {
     private StateStoreException unreadable(String why) {
         return new StateStoreException("The state at " + location() + " cannot be understood (" + why
                 + "). Restore its row from a backup, or delete the row to start with an empty state."
-                + " In that case, also empty the lease's field 'state', and expect all work to run again.");
+                + ChangeAdvice.AFTER_DELETION);
     }
 
     @Override

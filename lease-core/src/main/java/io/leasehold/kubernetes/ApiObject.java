@@ -259,8 +259,8 @@ final class ApiObject<T extends HasMetadata> {
         }
         if (isNamespaceTerminating(failure)) {
             return what
-                    + " is not possible (HTTP 403): the namespace is being deleted. Stop all instances. Create it again once"
-                    + " it is gone, or use another one, and restore any state that it held before you start them.";
+                    + " is not possible (HTTP 403): the namespace is being deleted. Stop all instances. Once the namespace"
+                    + " is gone, create it again or use another one. Restore the state before you start the instances.";
         }
         if (ADMISSION.matcher(reason(failure)).find()) {
             return what + " is refused by a quota or an admission policy (HTTP " + failure.getCode() + ")."

@@ -181,7 +181,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
             throw new StateStoreException(
                     "The state at " + location + ", key " + KEY + ", cannot be understood: " + e.getMessage()
                             + ". Restore it, or remove the key to start with an empty state."
-                            + " In that case, also empty the lease's field 'state', and expect all work to run again.",
+                            + ChangeAdvice.AFTER_DELETION,
                     e);
         }
     }

@@ -154,7 +154,7 @@ final class MongoCalls {
     private LeaseConfigurationException refusalBy(String rule, int code) {
         return new LeaseConfigurationException(
                 "A " + rule + " of " + namespace + " refuses Leasehold's documents with error " + code + ".",
-                "Remove the " + rule + ". Only for a new lease, you can instead set lease.mongodb.collection to"
+                "Remove the " + rule + ". If the lease is new, you can instead set lease.mongodb.collection to"
                         + " a name that doesn't exist yet.");
     }
 

@@ -16,6 +16,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Updates;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.versioned.VersionedStore;
 import io.leasehold.versioned.VersionedValue;
 import java.time.Duration;
@@ -103,13 +104,11 @@ final class MongoDocuments implements VersionedStore {
             return null;
         }
         if (!(document.get(VALUE) instanceof BsonString text)) {
-            throw new MongoCalls.Failure(
-                    "The document " + key + " is damaged: its field '" + VALUE
-                            + "' is not a string. Restore the document, or delete it"
-                            + (isLease(key)
-                                    ? " after one ttl."
-                                    : " to begin with an empty state."
-                                            + " In that case, also empty the lease's field 'state', and expect all work to run again."));
+            throw new MongoCalls.Failure("The document " + key + " is damaged: its field '" + VALUE
+                    + "' is not a string. Restore the document, or delete it"
+                    + (isLease(key)
+                            ? " after one ttl."
+                            : " to begin with an empty state." + ChangeAdvice.AFTER_DELETION));
         }
         return new VersionedValue(text.getValue().getBytes(UTF_8), text.getValue());
     }

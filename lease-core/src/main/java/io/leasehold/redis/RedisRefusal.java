@@ -28,7 +28,7 @@ enum RedisRefusal {
             true),
     WRONGTYPE(
             "The key holds data that isn't a lease. Delete it if nothing else needs it."
-                    + " Only for a new lease, you can choose another key prefix instead.",
+                    + " If the lease is new, you can choose another key prefix instead.",
             false);
 
     private final String advice;

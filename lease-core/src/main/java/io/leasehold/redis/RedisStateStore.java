@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.state.ConditionalStateStore;
@@ -187,7 +188,7 @@ public final class RedisStateStore extends ConditionalStateStore {
     private StateStoreException damaged(String found) {
         return new StateStoreException("The state at " + location() + " cannot be understood (" + found
                 + "). Restore the key from a backup, or delete it to begin with an empty state."
-                + " In that case, also empty the lease's field 'state', and expect all work to run again.");
+                + ChangeAdvice.AFTER_DELETION);
     }
 
     static String version(StateRecord record) {

@@ -1,5 +1,6 @@
 package io.leasehold.versioned;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json;
 import io.leasehold.state.ConditionalStateStore;
@@ -76,7 +77,7 @@ public class VersionedStateStore extends ConditionalStateStore {
             throw new StateStoreException(
                     "The state at " + location() + " is damaged: " + e.getMessage()
                             + ". Restore it, or delete it to begin with an empty state."
-                            + " In that case, also empty the lease's field 'state', and expect all work to run again.",
+                            + ChangeAdvice.AFTER_DELETION,
                     e);
         }
     }

@@ -253,8 +253,8 @@ final class Standby {
             LOG.warn(
                     "Lease {}: it is held by another application, {}. This application, {}, can't lead until it is"
                             + " released. If you have renamed the application, keep lease.name and change nothing: it takes over"
-                            + " when the old instances stop. Only if the two do different work, stop all instances of the newer"
-                            + " one, and give it another lease.name, which has no checkpoints",
+                            + " when the old instances stop. If the two applications do different work, stop all instances of the newer"
+                            + " one, and give it another lease.name. That lease starts without checkpoints",
                     candidate.leaseName(),
                     leading,
                     own);

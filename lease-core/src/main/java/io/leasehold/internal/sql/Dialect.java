@@ -255,7 +255,7 @@ public abstract class Dialect {
         return null;
     }
 
-    /** Whether the open transaction may silently overwrite later commits that it can't read. */
+    /** Whether the open transaction may have a snapshot that hides later commits. Only MySQL and MariaDB check. */
     public boolean mayHaveSnapshot(Connection transaction) throws SQLException {
         return false;
     }

@@ -137,7 +137,7 @@ record ChangeCheck(
         LOG.warn(
                 "Lease {} is new, and no checkpoints are copied from {}. If you are moving the state, import it now. To"
                         + " go back instead, stop all instances first, because a rolling update would have two leaders. {} to keep"
-                        + " using that lease, which repeats any work done under the new one.{}",
+                        + " using that lease. Any work done under the new lease is then repeated.{}",
                 name,
                 former.description,
                 former.remedy,

@@ -22,7 +22,7 @@ public final class LeaseDataSources {
             } catch (NoSuchBeanDefinitionException | BeanNotOfRequiredTypeException e) {
                 throw new LeaseConfigurationException(
                         "lease.jdbc.data-source is '" + name + "', but there is no such DataSource bean.",
-                        "Set it to one of " + names + ": for a lease in use, the one with its tables.",
+                        "Set it to one of " + names + ". If the lease is in use, choose the one with its tables.",
                         e);
             }
         }
@@ -31,7 +31,8 @@ public final class LeaseDataSources {
             throw new LeaseConfigurationException(
                     "A lease is kept in a database, and there are several DataSources without a single primary one: "
                             + names + ".",
-                    "Set lease.jdbc.data-source to the name of one of them: for a lease in use, the one with its tables.");
+                    "Set lease.jdbc.data-source to the name of one of them."
+                            + " If the lease is in use, choose the one with its tables.");
         }
         return only;
     }

@@ -62,7 +62,8 @@ final class ApplicationDatabase {
     private static LeaseConfigurationException unknown(String reason) {
         return new LeaseConfigurationException(
                 "lease.mongodb.database is not set, and " + reason + ".",
-                "Set lease.mongodb.database to the same name on all instances: for a lease in use, its current database.");
+                "Set lease.mongodb.database to the same name on all instances."
+                        + " If the lease is in use, name its current database.");
     }
 
     private static final class SpringData {

@@ -97,7 +97,7 @@ public final class S3StoreFactory extends ServerStoreFactory {
         if (clients.stream().findAny().isPresent()) {
             throw new LeaseConfigurationException(
                     "There are several S3Client beans, so Leasehold can't choose one for the lease.",
-                    "Mark one of them as @Primary: for a lease in use, the one that reaches it."
+                    "Mark one of them as @Primary. If the lease is in use, choose its current client."
                             + " Or define a LeaseStore bean, and a StateStore bean for a state.");
         }
         if (ownClient == null) {
