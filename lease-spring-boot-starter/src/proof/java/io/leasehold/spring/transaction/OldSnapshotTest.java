@@ -32,6 +32,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -87,6 +88,14 @@ class OldSnapshotTest {
             callingBody.run();
         }
 
+        /** Runs on the caller's thread here, because the test doesn't enable {@code @Async}. */
+        @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        @Async
+        public void callingAsynchronously() {
+            callingBody.run();
+        }
+
         @LeaderOnly
         public void onLeader(Runnable work) {
             work.run();
@@ -133,6 +142,16 @@ class OldSnapshotTest {
         assertServed(callDuringRun(jobs::joining, () -> jdbc.update("insert into orders values (6, true)"), () -> {}));
 
         assertThat(log).contains("can repeat the work");
+    }
+
+    @Test
+    void anAsynchronousJobWaits() throws Exception {
+        caller = work -> {
+            jobs.setCallingBody(work);
+            jobs.callingAsynchronously();
+        };
+
+        assertServed(callDuringRun(jobs::joining, () -> jdbc.update("insert into orders values (6, true)"), () -> {}));
     }
 
     @Test
