@@ -43,6 +43,16 @@ final class FailureLog {
         }
     }
 
+    /** If each message then succeeds alone, only this entry shows why the listener is slow. */
+    void addBatch(String firstId, int size, Throwable failure) {
+        String text = "Listener {} failed to handle a batch of {} messages, so it tries each one alone";
+        if (shouldWarn(firstId, "batches with " + Causes.rootType(failure))) {
+            LOG.warn(text, listener, size, failure);
+        } else {
+            LOG.debug(text, listener, size, failure);
+        }
+    }
+
     private synchronized boolean shouldWarn(String id, String type) {
         if (alarm.isDone()) {
             alarm = runtime.runAfter(INTERVAL.toNanos(), this::flush);

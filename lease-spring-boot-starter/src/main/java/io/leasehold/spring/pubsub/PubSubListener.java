@@ -16,9 +16,9 @@ import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StarterSwitch;
 import io.leasehold.spring.internal.work.LeaderContext;
-import io.leasehold.spring.internal.work.MessageCounts;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import io.leasehold.store.LeaseConfigurationException;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +27,16 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.util.function.ThrowingConsumer;
 
 /** The subscriber of a {@link PubSubListenerContainer}, and the guard in front of its handler. Thread-safe. */
-final class PubSubListener extends ListenerContainer
-        implements LeaderContainer, RedeliveringContainer, RetryingContainer {
+sealed class PubSubListener extends ListenerContainer
+        implements LeaderContainer, RedeliveringContainer, RetryingContainer permits BatchListener {
+    /** The container's bean, and its subscription. */
+    record Owner(
+            String name,
+            SmartLifecycle container,
+            ApplicationContext context,
+            PubSubTemplate template,
+            String subscription) {}
+
     private enum Reply {
         ACK,
         NACK,
@@ -56,22 +64,16 @@ final class PubSubListener extends ListenerContainer
 
     private @Nullable Subscriber subscriber;
 
-    PubSubListener(
-            String name,
-            SmartLifecycle container,
-            PubSubTemplate template,
-            String subscriptionName,
-            ThrowingConsumer<PubsubMessage> handler,
-            ApplicationContext context) {
-        super(name, container);
-        this.template = template;
-        this.subscriptionName = subscriptionName;
+    PubSubListener(Owner owner, ThrowingConsumer<PubsubMessage> handler) {
+        super(owner.name(), owner.container());
+        this.template = owner.template();
+        this.subscriptionName = owner.subscription();
         this.handler = handler;
-        this.context = context;
+        this.context = owner.context();
         this.runtime = LeaseRuntime.of(context);
-        this.log = new FailureLog(name, runtime);
+        this.log = new FailureLog(owner.name(), runtime);
         this.subscription = new Subscription(
-                name,
+                owner.name(),
                 this::lease,
                 context,
                 () -> Stream.ofNullable(template.getSubscriberFactory()).toList());
@@ -187,13 +189,25 @@ final class PubSubListener extends ListenerContainer
     }
 
     private void receive(BasicAcknowledgeablePubsubMessage delivery) {
-        PubsubMessage message = delivery.getPubsubMessage();
+        if (followsLease) {
+            subscription.received(delivery.getPubsubMessage());
+        }
+        dispatch(delivery);
+    }
+
+    /** Called on a thread of Google's client. */
+    void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
+        handleAlone(delivery);
+    }
+
+    public final boolean accepts(BasicAcknowledgeablePubsubMessage delivery) {
+        return subscribed || (draining && !backsOff() && subscription.handlesDuringStop(delivery.getPubsubMessage()));
+    }
+
+    public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
-            if (followsLease) {
-                subscription.received(message);
-            }
-            if (subscribed || (draining && !backsOff() && subscription.handlesDuringStop(message))) {
+            if (accepts(delivery)) {
                 reply = handle(delivery);
             }
         } catch (NotHolderException refused) {
@@ -213,21 +227,14 @@ final class PubSubListener extends ListenerContainer
     /** Catches errors too, because Google's client would drop them without a log line. */
     private Reply handle(BasicAcknowledgeablePubsubMessage delivery) {
         PubsubMessage message = delivery.getPubsubMessage();
-        MessageCounts counts = ContainerAdapter.countsOf(this);
         HandlerBackOff current = backOff;
-        boolean afterFailures = current != null && current.hasFailures();
         enter();
         try {
-            callHandler(message);
-            LeaderContext.current().requireComplete();
-            counts.countHandled();
-            if (current != null) {
-                current.succeeded(afterFailures);
-            }
+            callHandler(1, message.getAttributesMap(), () -> handler.acceptWithException(message));
             return Reply.ACK;
         } catch (Throwable failure) {
             refuseIfTermEnded(failure);
-            counts.countFailed();
+            ContainerAdapter.countsOf(this).countFailed();
             log.add(message.getMessageId(), failure);
             // A malformed message fails on every instance, so it must neither delay others nor move the lease.
             boolean malformed = failure instanceof PubSubMessageConversionException;
@@ -237,16 +244,25 @@ final class PubSubListener extends ListenerContainer
         }
     }
 
-    private void callHandler(PubsubMessage message) throws Exception {
-        MessageObserver current = observer;
-        if (current == null) {
-            handler.acceptWithException(message);
+    /** Observes a call that the guard has admitted, and records its success. */
+    final void callHandler(int messages, Map<String, String> attributes, MessageObserver.Handling call)
+            throws Exception {
+        HandlerBackOff current = backOff;
+        boolean afterFailures = current != null && current.hasFailures();
+        MessageObserver observing = observer;
+        if (observing == null) {
+            call.run();
         } else {
-            current.observe(
-                    lease().settings().name(),
-                    name(),
-                    message.getAttributesMap(),
-                    () -> handler.acceptWithException(message));
+            observing.observe(lease().settings().name(), name(), attributes, call);
         }
+        LeaderContext.current().requireComplete();
+        ContainerAdapter.countsOf(this).countHandled(messages);
+        if (current != null) {
+            current.succeeded(afterFailures);
+        }
+    }
+
+    final FailureLog log() {
+        return log;
     }
 }

@@ -3,7 +3,9 @@ package io.leasehold.spring.pubsub;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.pubsub.PubSubListener.Owner;
 import io.leasehold.store.LeaseConfigurationException;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanNameAware;
@@ -34,13 +36,13 @@ import org.springframework.util.function.ThrowingFunction;
  * <p>While the handler fails for different messages and succeeds for none, the container delays its nacks. If that lasts for a ttl
  * and at least five messages have failed, it counts as failed, and the leader offers the lease to the other instances.
  *
- * <p>The container doesn't guarantee order or a single delivery: Google's client calls the handler on several threads, and Pub/Sub
+ * <p>The container doesn't guarantee order or a single delivery: Google's client delivers messages on several threads, and Pub/Sub
  * can deliver a message again. Thread-safe.
  */
 public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAware, ApplicationContextAware {
     private final PubSubTemplate template;
     private final String subscription;
-    private final Function<ApplicationContext, ThrowingConsumer<PubsubMessage>> handler;
+    private final Function<Owner, PubSubListener> factory;
 
     private String name = "";
     private volatile @Nullable PubSubListener listener;
@@ -57,7 +59,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      */
     public <T> PubSubListenerContainer(
             PubSubTemplate template, String subscription, Class<T> type, ThrowingConsumer<? super T> handler) {
-        this(context -> Payloads.of(type, template, context), template, subscription, handler);
+        this(singly(context -> Payloads.of(type, template, context), handler), template, subscription);
         Assert.notNull(type, "The type must not be null");
     }
 
@@ -79,7 +81,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
             String subscription,
             ThrowingFunction<PubsubMessage, ? extends @Nullable T> reader,
             ThrowingConsumer<? super T> handler) {
-        this(context -> Payloads.<T>readBy(reader), template, subscription, handler);
+        this(singly(context -> Payloads.<T>readBy(reader), handler), template, subscription);
         Assert.notNull(reader, "The reader must not be null");
     }
 
@@ -95,20 +97,83 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
         this(template, subscription, PubsubMessage.class, handler);
     }
 
-    private <T> PubSubListenerContainer(
-            Function<ApplicationContext, Payloads<T>> conversion,
-            PubSubTemplate template,
-            String subscription,
-            ThrowingConsumer<? super T> handler) {
+    private PubSubListenerContainer(
+            Function<Owner, PubSubListener> factory, PubSubTemplate template, String subscription) {
         Assert.notNull(template, "The template must not be null");
         Assert.hasText(subscription, "The subscription must have a name");
-        Assert.notNull(handler, "The handler must not be null");
         this.template = template;
         this.subscription = subscription;
-        this.handler = context -> {
-            Payloads<T> payloads = conversion.apply(context);
-            return message -> handler.acceptWithException(payloads.read(message));
+        this.factory = factory;
+    }
+
+    /**
+     * Creates a container whose handler takes several payloads, so that they can share a transaction. One call runs at a time. It
+     * gets the waiting messages in the order of their arrival, and the container never waits for a batch to fill.
+     *
+     * <p>An unreadable message is nacked alone. If the handler fails, it gets each message of that batch again in a list of one.
+     * <b>It must therefore be transactional or idempotent.</b>
+     *
+     * @param <T> the type of the payload
+     * @param template connects to Pub/Sub
+     * @param subscription the short or the full name of an existing subscription
+     * @param type the class of the payload, or {@code PubsubMessage.class} for the raw messages
+     * @param maxSize the most messages in one call
+     * @param handler handles a list that is never empty, and must finish that work before it returns
+     * @return the container, to be declared as a bean
+     * @throws IllegalArgumentException if {@code maxSize} is below 1
+     */
+    public static <T> PubSubListenerContainer forBatches(
+            PubSubTemplate template,
+            String subscription,
+            Class<T> type,
+            int maxSize,
+            ThrowingConsumer<? super List<T>> handler) {
+        Assert.notNull(type, "The type must not be null");
+        return new PubSubListenerContainer(
+                inBatches(context -> Payloads.of(type, template, context), maxSize, handler), template, subscription);
+    }
+
+    /**
+     * Like {@link #forBatches(PubSubTemplate, String, Class, int, ThrowingConsumer)}, with a function that reads each message.
+     *
+     * @param <T> the type of the payload
+     * @param template connects to Pub/Sub
+     * @param subscription the short or the full name of an existing subscription
+     * @param reader reads a message, and is called again after a failure; an exception or null means that the message is unreadable
+     * @param maxSize the most messages in one call
+     * @param handler handles a list that is never empty, and must be transactional or idempotent
+     * @return the container, to be declared as a bean
+     * @throws IllegalArgumentException if {@code maxSize} is below 1
+     */
+    public static <T> PubSubListenerContainer forBatches(
+            PubSubTemplate template,
+            String subscription,
+            ThrowingFunction<PubsubMessage, ? extends @Nullable T> reader,
+            int maxSize,
+            ThrowingConsumer<? super List<T>> handler) {
+        Assert.notNull(reader, "The reader must not be null");
+        return new PubSubListenerContainer(
+                inBatches(context -> Payloads.<T>readBy(reader), maxSize, handler), template, subscription);
+    }
+
+    private static <T> Function<Owner, PubSubListener> singly(
+            Function<ApplicationContext, Payloads<T>> conversion, ThrowingConsumer<? super T> handler) {
+        Assert.notNull(handler, "The handler must not be null");
+        return owner -> {
+            Payloads<T> payloads = conversion.apply(owner.context());
+            return new PubSubListener(owner, message -> handler.acceptWithException(payloads.read(message)));
         };
+    }
+
+    private static <T> Function<Owner, PubSubListener> inBatches(
+            Function<ApplicationContext, Payloads<T>> conversion,
+            int maxSize,
+            ThrowingConsumer<? super List<T>> handler) {
+        Assert.notNull(handler, "The handler must not be null");
+        Assert.isTrue(
+                maxSize >= 1,
+                "The maxSize of a batch is " + maxSize + ", but it must be at least 1. Pass a size such as 100");
+        return owner -> new BatchListener<>(owner, conversion.apply(owner.context()), maxSize, handler);
     }
 
     @Override
@@ -118,7 +183,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
 
     @Override
     public void setApplicationContext(ApplicationContext context) {
-        listener = new PubSubListener(name, this, template, subscription, handler.apply(context), context);
+        listener = factory.apply(new Owner(name, this, context, template, subscription));
     }
 
     /**

@@ -20,7 +20,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -116,6 +118,22 @@ class BootVersionApplicationCheck {
 
             await().atMost(LIMIT).until(() -> server.acknowledged().size() == 1);
             assertThat(instance.context().getBean(WithCustomers.class).saved).containsExactly(new Purchase(1, "A"));
+        }
+    }
+
+    @Test
+    void aContainerReadsPubSubInBatches() {
+        try (PubSubServer server = new PubSubServer();
+                Instance instance =
+                        start(WithBatches.class, "spring.cloud.gcp.pubsub.emulator-host=" + server.address())) {
+            WithBatches shop = instance.context().getBean(WithBatches.class);
+            IntStream.range(0, 50).forEach(number -> server.publish("{\"number\": " + number + ", \"text\": \"tea\"}"));
+            await().atMost(LIMIT).until(() -> server.received() == 50);
+            shop.proceed.complete(true);
+
+            await().atMost(LIMIT).until(() -> server.acknowledged().size() == 50);
+            assertThat(shop.saved).anyMatch(batch -> batch.size() > 1);
+            assertThat(shop.saved.stream().flatMap(List::stream)).hasSize(50).contains(new Order(49, "tea"));
         }
     }
 
@@ -226,6 +244,25 @@ class BootVersionApplicationCheck {
         }
 
         /** Otherwise Google's client would look for a metadata server. */
+        @Bean
+        NoCredentialsProvider googleCredentials() {
+            return NoCredentialsProvider.create();
+        }
+    }
+
+    @EnableAutoConfiguration
+    static class WithBatches {
+        final List<List<Order>> saved = new CopyOnWriteArrayList<>();
+        final CompletableFuture<Boolean> proceed = new CompletableFuture<>();
+
+        @Bean
+        PubSubListenerContainer orders(PubSubTemplate template) {
+            return PubSubListenerContainer.forBatches(template, "orders", Order.class, 10, batch -> {
+                proceed.join();
+                saved.add(batch);
+            });
+        }
+
         @Bean
         NoCredentialsProvider googleCredentials() {
             return NoCredentialsProvider.create();

@@ -41,8 +41,11 @@ interface ContainerTechnology extends ListenerTechnology {
         context.registerBean(
                 "orders",
                 PubSubListenerContainer.class,
-                () -> new PubSubListenerContainer(
-                        context.getBean(PubSubTemplate.class), destination, String.class, handler::accept));
+                () -> create(context.getBean(PubSubTemplate.class), destination, handler));
+    }
+
+    default PubSubListenerContainer create(PubSubTemplate template, String subscription, Consumer<String> handler) {
+        return new PubSubListenerContainer(template, subscription, String.class, handler::accept);
     }
 
     @Override

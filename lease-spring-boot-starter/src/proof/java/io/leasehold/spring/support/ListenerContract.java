@@ -362,6 +362,10 @@ public abstract class ListenerContract {
                 throw new IllegalStateException("The database is away");
             }
         });
+        if (technology.retriesFailedBatches()) {
+            publishOneMore();
+            await().untilFalse(fails);
+        }
         handleOneMore(leader);
 
         MessageMeters meters = MessageMeters.of(leader.context());

@@ -28,6 +28,11 @@ public interface ListenerTechnology extends AutoCloseable {
         return true;
     }
 
+    /** Whether a message counts as failed only if it fails alone. */
+    default boolean retriesFailedBatches() {
+        return false;
+    }
+
     /** What an application sets so that it connects to the broker. The contract adds the property {@code destination}. */
     String[] properties();
 

@@ -4,6 +4,7 @@ import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
+import com.google.api.core.ApiService.State;
 import com.google.api.gax.batching.FlowControlSettings;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
@@ -14,9 +15,11 @@ import com.google.pubsub.v1.PubsubMessage;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -29,6 +32,8 @@ public final class MockPubSub {
     private final Map<String, Consumer<BasicAcknowledgeablePubsubMessage>> receivers = new ConcurrentHashMap<>();
     private final Set<String> open = ConcurrentHashMap.newKeySet();
     private volatile long prefetch = 1000;
+    private final Queue<Delivery> deliveries = new ConcurrentLinkedQueue<>();
+    private volatile boolean awaitsReplies;
 
     public MockPubSub() {
         when(template.subscribe(any(), any())).thenAnswer(call -> {
@@ -42,10 +47,25 @@ public final class MockPubSub {
                     .thenReturn(FlowControlSettings.newBuilder()
                             .setMaxOutstandingElementCount(prefetch)
                             .build());
+            if (awaitsReplies) {
+                when(subscriber.state()).thenAnswer(state -> stateOf(subscription));
+            }
             receivers.put(subscription, call.getArgument(1));
             open.add(subscription);
             return subscriber;
         });
+    }
+
+    /** Like Google's, the next subscribers are still stopping while a message has no reply. */
+    public void stopOnlyAfterReplies() {
+        awaitsReplies = true;
+    }
+
+    private State stateOf(String subscription) {
+        if (open.contains(subscription)) {
+            return State.RUNNING;
+        }
+        return deliveries.stream().anyMatch(each -> each.replies().isEmpty()) ? State.STOPPING : State.TERMINATED;
     }
 
     /** What the next subscribers report. It doesn't limit the deliveries. */
@@ -77,6 +97,7 @@ public final class MockPubSub {
                         .putAllAttributes(attributes)
                         .build(),
                 new CopyOnWriteArrayList<>());
+        deliveries.add(delivery);
         Objects.requireNonNull(receivers.get(subscription), "never subscribed").accept(delivery);
         return delivery.replies();
     }

@@ -5,7 +5,7 @@ import java.util.Map;
 /** Wraps each call of a Pub/Sub container's handler. Keeps Micrometer out of the container's package. Thread-safe. */
 @FunctionalInterface
 public interface MessageObserver {
-    /** The conversion and the handling of one message. */
+    /** The conversion and the handling of one message, or the handling of a batch. */
     interface Handling {
         void run() throws Exception;
     }

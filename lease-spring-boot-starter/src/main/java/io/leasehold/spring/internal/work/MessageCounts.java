@@ -11,6 +11,10 @@ public final class MessageCounts {
         handled.increment();
     }
 
+    public void countHandled(int messages) {
+        handled.add(messages);
+    }
+
     public void countFailed() {
         failed.increment();
     }

@@ -1,0 +1,95 @@
+package io.leasehold.spring.pubsub;
+
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConversionException;
+import io.leasehold.NotHolderException;
+import io.leasehold.internal.term.Terms;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import org.springframework.util.function.ThrowingConsumer;
+
+/**
+ * A listener whose handler takes a list. Thread-safe.
+ *
+ * <p>A batch only ever acknowledges messages. All others are tried alone, so the superclass has the only rules for a failure. That
+ * try reads the message again, because the handler may have changed the payload, as JPA does when it assigns an id.
+ */
+final class BatchListener<T> extends PubSubListener implements BatchQueue.Listener {
+    private final Payloads<T> payloads;
+    private final ThrowingConsumer<? super List<T>> handler;
+    private final LeaseRuntime runtime;
+    private final BatchQueue queue;
+
+    BatchListener(Owner owner, Payloads<T> payloads, int maxSize, ThrowingConsumer<? super List<T>> handler) {
+        super(owner, message -> handler.acceptWithException(new ArrayList<>(List.of(payloads.read(message)))));
+        this.payloads = payloads;
+        this.handler = handler;
+        this.runtime = LeaseRuntime.of(owner.context());
+        this.queue = new BatchQueue(maxSize, this, runtime);
+    }
+
+    @Override
+    void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
+        queue.add(delivery);
+    }
+
+    @Override
+    synchronized void unsubscribe() {
+        super.unsubscribe();
+        queue.nackUnaccepted();
+    }
+
+    /** Redelivered messages wait for the running call, but not beyond the term. */
+    @Override
+    protected void stop(Runnable whenStopped) {
+        lease().current().ifPresent(term -> {
+            Future<Void> unused = Terms.of(term).whenEnded().thenRun(() -> runtime.tryRun(queue::nackUnaccepted));
+        });
+        super.stop(whenStopped);
+    }
+
+    @Override
+    public List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch) {
+        try {
+            enter();
+        } catch (NotHolderException refused) {
+            // The guard has logged it, and stops the container.
+            return batch;
+        }
+        try {
+            return handleReadable(batch);
+        } catch (Throwable failure) {
+            log().addBatch(batch.get(0).getPubsubMessage().getMessageId(), batch.size(), failure);
+            return batch;
+        } finally {
+            leave();
+        }
+    }
+
+    /** Returns the unreadable messages. */
+    private List<BasicAcknowledgeablePubsubMessage> handleReadable(List<BasicAcknowledgeablePubsubMessage> batch)
+            throws Exception {
+        List<T> values = new ArrayList<>(batch.size());
+        List<BasicAcknowledgeablePubsubMessage> readable = new ArrayList<>(batch.size());
+        List<BasicAcknowledgeablePubsubMessage> unreadable = new ArrayList<>();
+        for (BasicAcknowledgeablePubsubMessage delivery : batch) {
+            try {
+                values.add(payloads.read(delivery.getPubsubMessage()));
+                readable.add(delivery);
+            } catch (PubSubMessageConversionException e) {
+                unreadable.add(delivery);
+            }
+        }
+        if (!readable.isEmpty()) {
+            // The messages belong to different traces, so the call continues none of them.
+            callHandler(readable.size(), Map.of(), () -> handler.acceptWithException(values));
+        }
+        for (BasicAcknowledgeablePubsubMessage delivery : readable) {
+            Future<Void> unused = delivery.ack();
+        }
+        return unreadable;
+    }
+}

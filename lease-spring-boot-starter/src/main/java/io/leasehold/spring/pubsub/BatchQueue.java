@@ -1,0 +1,120 @@
+package io.leasehold.spring.pubsub;
+
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import io.leasehold.internal.Workers;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Future;
+
+/**
+ * Collects messages, and passes them to one call at a time in the order of their arrival. It needs no capacity, because the waiting
+ * messages count towards the client's prefetch limit. Thread-safe.
+ *
+ * <p>The calls run on a worker. On a thread of Google's client, a call would hold up the later messages of its ordering key, and
+ * other subscriptions.
+ */
+final class BatchQueue {
+    interface Listener {
+        /** False if the message is to be nacked because of a stop. Doesn't block. */
+        boolean accepts(BasicAcknowledgeablePubsubMessage delivery);
+
+        /** Handles the message, and replies to it. */
+        void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
+
+        /** Returns the messages that it hasn't acknowledged. */
+        List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch);
+    }
+
+    private final int maxSize;
+    private final Listener listener;
+    private final LeaseRuntime runtime;
+    private final Queue<BasicAcknowledgeablePubsubMessage> waiting = new ArrayDeque<>();
+
+    /** The messages that the last batch has left. Each is tried alone before the next batch. */
+    private final Queue<BasicAcknowledgeablePubsubMessage> singles = new ArrayDeque<>();
+
+    private boolean hasWorker;
+
+    BatchQueue(int maxSize, Listener listener, LeaseRuntime runtime) {
+        this.maxSize = maxSize;
+        this.listener = listener;
+        this.runtime = runtime;
+    }
+
+    void add(BasicAcknowledgeablePubsubMessage delivery) {
+        synchronized (this) {
+            if (nackUnlessAccepted(delivery)) {
+                return;
+            }
+            waiting.add(delivery);
+            if (hasWorker) {
+                return;
+            }
+            hasWorker = true;
+        }
+        Runnable work = () -> Workers.repeat(this::callNext);
+        if (!runtime.tryRun(work)) {
+            work.run();
+        }
+    }
+
+    /** Nacks the messages that a stop won't handle, so that a hanging call can't keep them from the next leader. */
+    synchronized void nackUnaccepted() {
+        singles.removeIf(this::nackUnlessAccepted);
+        waiting.removeIf(this::nackUnlessAccepted);
+    }
+
+    /** Returns false if no message was left. */
+    private boolean callNext() {
+        List<BasicAcknowledgeablePubsubMessage> batch = takeNext();
+        // As in a thread pool, an interrupt of one call must not fail the next.
+        Thread.interrupted();
+        if (batch.size() == 1) {
+            listener.handleAlone(batch.get(0));
+        } else if (!batch.isEmpty()) {
+            List<BasicAcknowledgeablePubsubMessage> remaining = batch;
+            try {
+                remaining = listener.handleTogether(batch);
+            } finally {
+                addSingles(remaining);
+            }
+        }
+        return !batch.isEmpty();
+    }
+
+    private synchronized void addSingles(List<BasicAcknowledgeablePubsubMessage> remaining) {
+        singles.addAll(remaining);
+    }
+
+    private synchronized List<BasicAcknowledgeablePubsubMessage> takeNext() {
+        List<BasicAcknowledgeablePubsubMessage> next = take(singles, 1);
+        if (next.isEmpty()) {
+            next = take(waiting, maxSize);
+        }
+        hasWorker = !next.isEmpty();
+        return next;
+    }
+
+    private List<BasicAcknowledgeablePubsubMessage> take(Queue<BasicAcknowledgeablePubsubMessage> from, int limit) {
+        List<BasicAcknowledgeablePubsubMessage> taken = new ArrayList<>(Math.min(limit, from.size()));
+        while (taken.size() < limit && !from.isEmpty()) {
+            BasicAcknowledgeablePubsubMessage delivery = from.remove();
+            if (!nackUnlessAccepted(delivery)) {
+                taken.add(delivery);
+            }
+        }
+        return taken;
+    }
+
+    /** Returns true if it has nacked the message. A nack only queues a request, so it doesn't block. */
+    private boolean nackUnlessAccepted(BasicAcknowledgeablePubsubMessage delivery) {
+        if (listener.accepts(delivery)) {
+            return false;
+        }
+        Future<Void> unused = delivery.nack();
+        return true;
+    }
+}
