@@ -14,8 +14,8 @@ import org.springframework.util.function.ThrowingConsumer;
 /**
  * A listener whose handler takes a list. Thread-safe.
  *
- * <p>A batch only ever acknowledges messages. All others are tried alone, so the superclass has the only rules for a failure. That
- * try reads the message again, because the handler may have changed the payload, as JPA does when it assigns an id.
+ * <p>Unreadable messages and those of a failed batch are tried alone, under the superclass's rules for failures. Each is then
+ * read again, because the handler may have changed the payload, as JPA does when it assigns an id.
  */
 final class BatchListener<T> extends PubSubListener implements BatchQueue.Listener {
     private final Payloads<T> payloads;
@@ -54,14 +54,19 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     @Override
     public List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch) {
         try {
-            enter();
+            return handleGuarded(batch);
         } catch (NotHolderException refused) {
-            // The guard has logged it, and stops the container.
+            // The guard has logged and counted it. The stop treats the messages as prefetched.
             return batch;
         }
+    }
+
+    private List<BasicAcknowledgeablePubsubMessage> handleGuarded(List<BasicAcknowledgeablePubsubMessage> batch) {
+        enter();
         try {
             return handleReadable(batch);
         } catch (Throwable failure) {
+            refuseIfTermEnded(failure);
             log().addBatch(batch.get(0).getPubsubMessage().getMessageId(), batch.size(), failure);
             return batch;
         } finally {
