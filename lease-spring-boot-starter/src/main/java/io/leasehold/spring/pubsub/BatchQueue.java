@@ -1,17 +1,23 @@
 package io.leasehold.spring.pubsub;
 
 import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import com.google.protobuf.ByteString;
+import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Future;
 
 /**
- * Collects messages, and passes them to one call at a time in the order of their arrival. It needs no capacity, because the waiting
- * messages count towards the client's prefetch limit. Thread-safe.
+ * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
+ * the client's prefetch limit. Thread-safe.
  *
  * <p>The calls run on a worker. On a thread of Google's client, a call would hold up the later messages of its ordering key, and
  * other subscriptions.
@@ -28,10 +34,13 @@ final class BatchQueue {
         List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch);
     }
 
+    /** Includes the data, because the messages in an application's tests often have no ids. */
+    private record Key(String id, ByteString data) {}
+
     private final int maxSize;
     private final Listener listener;
     private final LeaseRuntime runtime;
-    private final Queue<BasicAcknowledgeablePubsubMessage> waiting = new ArrayDeque<>();
+    private final Map<Key, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
 
     /** The messages that the last batch has left. Each is tried alone before the next batch. */
     private final Queue<BasicAcknowledgeablePubsubMessage> singles = new ArrayDeque<>();
@@ -49,7 +58,7 @@ final class BatchQueue {
             if (nackUnlessAccepted(delivery)) {
                 return;
             }
-            waiting.add(delivery);
+            append(delivery);
             if (hasWorker) {
                 return;
             }
@@ -61,10 +70,18 @@ final class BatchQueue {
         }
     }
 
+    /** A message that is already waiting moves to the end, because Pub/Sub redelivers those of an ordering key in order. */
+    private void append(BasicAcknowledgeablePubsubMessage delivery) {
+        PubsubMessage message = delivery.getPubsubMessage();
+        Key key = new Key(message.getMessageId(), message.getData());
+        BasicAcknowledgeablePubsubMessage earlier = waiting.remove(key);
+        waiting.put(key, earlier == null ? delivery : RepeatedDelivery.of(delivery, earlier));
+    }
+
     /** Nacks the messages that a stop won't handle, so that a hanging call can't keep them from the next leader. */
     synchronized void nackUnaccepted() {
         singles.removeIf(this::nackUnlessAccepted);
-        waiting.removeIf(this::nackUnlessAccepted);
+        waiting.values().removeIf(this::nackUnlessAccepted);
     }
 
     /** Returns false if no message was left. */
@@ -92,16 +109,19 @@ final class BatchQueue {
     private synchronized List<BasicAcknowledgeablePubsubMessage> takeNext() {
         List<BasicAcknowledgeablePubsubMessage> next = take(singles, 1);
         if (next.isEmpty()) {
-            next = take(waiting, maxSize);
+            next = take(waiting.values(), maxSize);
         }
         hasWorker = !next.isEmpty();
         return next;
     }
 
-    private List<BasicAcknowledgeablePubsubMessage> take(Queue<BasicAcknowledgeablePubsubMessage> from, int limit) {
+    private List<BasicAcknowledgeablePubsubMessage> take(
+            Collection<BasicAcknowledgeablePubsubMessage> from, int limit) {
         List<BasicAcknowledgeablePubsubMessage> taken = new ArrayList<>(Math.min(limit, from.size()));
-        while (taken.size() < limit && !from.isEmpty()) {
-            BasicAcknowledgeablePubsubMessage delivery = from.remove();
+        Iterator<BasicAcknowledgeablePubsubMessage> queued = from.iterator();
+        while (taken.size() < limit && queued.hasNext()) {
+            BasicAcknowledgeablePubsubMessage delivery = queued.next();
+            queued.remove();
             if (!nackUnlessAccepted(delivery)) {
                 taken.add(delivery);
             }

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -143,6 +144,19 @@ class BatchesTest {
         assertCounts(5, 1);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, ack, '[[0], [2, 1]]'", "-1, nack, '[[0], [2, -1], [2], [-1]]'"})
+    void aMessageThatIsRedeliveredWhileItWaitsIsHandledOnce(String number, String reply, String expectedCalls) {
+        startBlocked();
+        send(number, 2);
+        replies.add(pubSub.deliver("orders", "id-1", number, Map.of()));
+        replies.add(pubSub.deliver("orders", "id-1", number, Map.of()));
+        proceed.release();
+
+        assertReplies("ack", reply, "ack", reply, reply);
+        assertThat(calls).hasToString(expectedCalls);
+    }
+
     @Test
     void anOutageBeginsTheBackOffAndAGoodBatchEndsIt() {
         startBlocked();
@@ -178,7 +192,7 @@ class BatchesTest {
     }
 
     @Test
-    void aBatchThatFailsDuringAHandOverCostsARedeliveredMessageNoAttempt() {
+    void aBatchThatFailsDuringAHandOverCostsARedeliveredMessageNoAttempt(CapturedOutput output) {
         startBlocked();
         send(0, -1);
         redeliver(2);
@@ -189,6 +203,8 @@ class BatchesTest {
 
         assertReplies("ack", "nack", "nack", "ack");
         assertThat(calls).hasToString("[[0], [0, -1, 2], [2]]");
+        assertThat(leader.listeners().refusedMessages()).isOne();
+        assertThat(output).contains("while its term was ending").doesNotContain("tries each one alone");
     }
 
     @Test
