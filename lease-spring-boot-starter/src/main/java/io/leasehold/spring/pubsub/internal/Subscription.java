@@ -103,7 +103,7 @@ public final class Subscription {
         return remaining.compareTo(lease.settings().drainTimeout()) > 0;
     }
 
-    /** The total number of prefetched messages that were handled during stops. */
+    /** A count that grows whenever a stop accepts a prefetched message. */
     public long finishedPrefetched() {
         return finished.get();
     }
