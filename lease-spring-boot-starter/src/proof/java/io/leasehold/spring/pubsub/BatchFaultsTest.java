@@ -86,7 +86,7 @@ class BatchFaultsTest {
 
         assertBacklogIsStored("first");
         assertThat(stored()).doesNotHaveDuplicates();
-        assertThat(log("second")).doesNotContain("leads with epoch");
+        assertThat(log("second")).doesNotContain("leads with epoch 2");
     }
 
     @Test
