@@ -30,10 +30,11 @@ public class OrderShop {
 
         @Transactional
         public void saveAll(List<Order> orders) {
-            jdbc.batchUpdate("insert into orders (number, text) values (?, ?)", orders, orders.size(), (row, order) -> {
-                row.setLong(1, order.number());
-                row.setString(2, order.text());
-            });
+            jdbc.batchUpdate(
+                    "insert into orders (number, text) values (?, ?)",
+                    orders.stream()
+                            .map(order -> new Object[] {order.number(), order.text()})
+                            .toList());
         }
     }
 
