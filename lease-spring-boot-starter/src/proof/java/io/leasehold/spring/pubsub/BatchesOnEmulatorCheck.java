@@ -61,7 +61,7 @@ class BatchesOnEmulatorCheck extends ListenerContract {
 
     private static final class Batches extends EmulatorTechnology implements ContainerTechnology {
         @Override
-        public boolean retriesFailedBatches() {
+        public boolean hasBatches() {
             return true;
         }
 

@@ -98,9 +98,12 @@ public abstract class ListenerContract {
         proceed.countDown();
         try {
             assertAll(replicas.stream().map(replica -> replica::close));
+            // A call that has hung goes on with the rest of its list.
+            boolean lateBatch = workOutlivesItsTerm && technology.hasBatches();
             for (ListeningReplica replica : replicas) {
                 assertThat(replica.container().isRunning()).isFalse();
-                assertThat(replica.received().messages()).allMatch(message -> message.held() || clockJumps);
+                assertThat(replica.received().messages())
+                        .allMatch(message -> message.held() || clockJumps || lateBatch);
             }
             if (!workOutlivesItsTerm) {
                 assertThatTermsDoNotOverlap();
@@ -362,7 +365,7 @@ public abstract class ListenerContract {
                 throw new IllegalStateException("The database is away");
             }
         });
-        if (technology.retriesFailedBatches()) {
+        if (technology.hasBatches()) {
             publishOneMore();
             await().untilFalse(fails);
         }

@@ -28,8 +28,8 @@ public interface ListenerTechnology extends AutoCloseable {
         return true;
     }
 
-    /** Whether a message counts as failed only if it fails alone. */
-    default boolean retriesFailedBatches() {
+    /** Whether one call handles several messages. A message then counts as failed only if it fails alone. */
+    default boolean hasBatches() {
         return false;
     }
 
