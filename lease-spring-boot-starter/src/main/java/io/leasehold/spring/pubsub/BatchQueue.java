@@ -1,7 +1,6 @@
 package io.leasehold.spring.pubsub;
 
 import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
-import com.google.protobuf.ByteString;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
@@ -34,13 +33,10 @@ final class BatchQueue {
         List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch);
     }
 
-    /** Includes the data, because the messages in an application's tests often have no ids. */
-    private record Key(String id, ByteString data) {}
-
     private final int maxSize;
     private final Listener listener;
     private final LeaseRuntime runtime;
-    private final Map<Key, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
+    private final Map<Object, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
 
     /** The messages that the last batch has left. Each is tried alone before the next batch. */
     private final Queue<BasicAcknowledgeablePubsubMessage> singles = new ArrayDeque<>();
@@ -58,7 +54,7 @@ final class BatchQueue {
             if (nackUnlessAccepted(delivery)) {
                 return;
             }
-            append(delivery);
+            waiting.merge(keyOf(delivery.getPubsubMessage()), delivery, RepeatedDelivery::of);
             if (hasWorker) {
                 return;
             }
@@ -70,12 +66,9 @@ final class BatchQueue {
         }
     }
 
-    /** A message that is already waiting moves to the end, because Pub/Sub redelivers those of an ordering key in order. */
-    private void append(BasicAcknowledgeablePubsubMessage delivery) {
-        PubsubMessage message = delivery.getPubsubMessage();
-        Key key = new Key(message.getMessageId(), message.getData());
-        BasicAcknowledgeablePubsubMessage earlier = waiting.remove(key);
-        waiting.put(key, earlier == null ? delivery : RepeatedDelivery.of(delivery, earlier));
+    /** Equal for the deliveries of one message. The messages in an application's tests can have one id, or none. */
+    private static Object keyOf(PubsubMessage message) {
+        return message.getMessageId().isEmpty() ? new Object() : List.of(message.getMessageId(), message.getData());
     }
 
     /** Nacks the messages that a stop won't handle, so that a hanging call can't keep them from the next leader. */

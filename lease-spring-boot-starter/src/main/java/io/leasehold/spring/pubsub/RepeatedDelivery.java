@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
  * @param all the newest delivery first
  */
 record RepeatedDelivery(List<BasicAcknowledgeablePubsubMessage> all) implements BasicAcknowledgeablePubsubMessage {
-    static RepeatedDelivery of(BasicAcknowledgeablePubsubMessage newest, BasicAcknowledgeablePubsubMessage earlier) {
+    static RepeatedDelivery of(BasicAcknowledgeablePubsubMessage earlier, BasicAcknowledgeablePubsubMessage newest) {
         List<BasicAcknowledgeablePubsubMessage> all = new ArrayList<>(List.of(newest));
         all.addAll(earlier instanceof RepeatedDelivery repeated ? repeated.all : List.of(earlier));
         return new RepeatedDelivery(all);

@@ -145,8 +145,9 @@ class BatchesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, ack, '[[0], [2, 1]]'", "-1, nack, '[[0], [2, -1], [2], [-1]]'"})
-    void aMessageThatIsRedeliveredWhileItWaitsIsHandledOnce(String number, String reply, String expectedCalls) {
+    @CsvSource({"1, ack, '[[0], [1, 2]]'", "-1, nack, '[[0], [-1, 2], [-1], [2]]'"})
+    void aMessageThatIsRedeliveredWhileItWaitsIsHandledOnceInItsPlace(
+            String number, String reply, String expectedCalls) {
         startBlocked();
         send(number, 2);
         replies.add(pubSub.deliver("orders", "id-1", number, Map.of()));
@@ -155,6 +156,17 @@ class BatchesTest {
 
         assertReplies("ack", reply, "ack", reply, reply);
         assertThat(calls).hasToString(expectedCalls);
+    }
+
+    @Test
+    void equalMessagesWithoutIdsAreAllHandled() {
+        startBlocked();
+        replies.add(pubSub.deliver("orders", "", "1", Map.of()));
+        replies.add(pubSub.deliver("orders", "", "1", Map.of()));
+        proceed.release();
+
+        assertReplies("ack", "ack", "ack");
+        assertThat(calls).hasToString("[[0], [1, 1]]");
     }
 
     @Test
