@@ -18,7 +18,9 @@ public enum Release {
     /** The first with pauses and requested runs. It writes format 2. */
     PAUSES("e2324a7"),
     /** The first that refuses a change of configuration that would split a lease. It writes format 2. */
-    CHANGE_CHECKS("0ef3d90");
+    CHANGE_CHECKS("0ef3d90"),
+    /** The first with batches of Pub/Sub messages. It writes format 2. */
+    BATCHES("f6ee733");
 
     private final String commit;
 
