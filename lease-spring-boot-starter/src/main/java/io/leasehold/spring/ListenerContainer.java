@@ -9,7 +9,6 @@ import io.leasehold.spring.internal.leaderonly.JobBusyException;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.GuardedContainer;
-import io.leasehold.spring.internal.listener.RedeliveringContainer;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.work.LeaderContext;
@@ -212,7 +211,7 @@ public class ListenerContainer {
      */
     public final void enter() {
         entered = true;
-        gate.enter(this::isRunning, () -> this instanceof RedeliveringContainer known && known.redelivers());
+        gate.enter(this::isRunning);
     }
 
     /**

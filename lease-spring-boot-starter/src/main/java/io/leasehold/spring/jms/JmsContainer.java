@@ -2,8 +2,6 @@ package io.leasehold.spring.jms;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
-import io.leasehold.spring.internal.listener.RedeliveringContainer;
-import jakarta.jms.Topic;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +14,7 @@ import org.springframework.jms.listener.MessageListenerContainer;
 import org.springframework.jms.listener.SimpleMessageListenerContainer;
 
 /** A JMS container with the guard in front of its listener. */
-final class JmsContainer extends ListenerContainer implements ListenerOwner, RedeliveringContainer {
+final class JmsContainer extends ListenerContainer implements ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(JmsContainer.class);
     private static final String RECEIVE_TIMEOUT = "receiveTimeout";
     private static final long LONGEST_RECEIVE_MS = 5_000;
@@ -33,12 +31,6 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner, Red
         return container instanceof AbstractMessageListenerContainer known
                 ? new JmsContainer(name, known)
                 : new ListenerContainer(name, container);
-    }
-
-    @Override
-    public boolean redelivers() {
-        boolean isTopic = container.isPubSubDomain() || container.getDestination() instanceof Topic;
-        return container.isSessionTransacted() && (!isTopic || container.isSubscriptionDurable());
     }
 
     @Override

@@ -5,16 +5,12 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.AsyncListeners;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
-import io.leasehold.spring.internal.listener.RedeliveringContainer;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.DelegatingIntroductionInterceptor;
-import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
@@ -29,8 +25,7 @@ import org.springframework.kafka.support.TopicPartitionOffset;
  * A Kafka container with the guard in front of its listener. This class sets {@code stopImmediate}, so that a stop
  * waits only for the current record, and not for all records of the last poll.
  */
-final class KafkaContainer extends ListenerContainer
-        implements ListenerOwner, RedeliveringContainer, DependentContainer {
+final class KafkaContainer extends ListenerContainer implements ListenerOwner, DependentContainer {
     private final AbstractMessageListenerContainer<?, ?> container;
     private final Supplier<@Nullable DestinationTopicResolver> retryTopics;
     private final KafkaTraffic traffic = new KafkaTraffic();
@@ -74,18 +69,6 @@ final class KafkaContainer extends ListenerContainer
         return resolver == null
                 || topics.anyMatch(
                         topic -> resolver.getDestinationTopicByName(main, topic).isDltTopic());
-    }
-
-    @Override
-    public boolean redelivers() {
-        String key = ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG;
-        Object own =
-                container.getContainerProperties().getKafkaConsumerProperties().get(key);
-        // The factory has no getter.
-        return new DirectFieldAccessor(container).getPropertyValue("consumerFactory")
-                        instanceof ConsumerFactory<?, ?> factory
-                && !Boolean.parseBoolean(String.valueOf(
-                        own != null ? own : factory.getConfigurationProperties().get(key)));
     }
 
     @Override

@@ -11,7 +11,6 @@ import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.listener.Acknowledgements;
 import io.leasehold.spring.internal.listener.LeaderContainer;
 import io.leasehold.spring.internal.listener.MessageObserver;
-import io.leasehold.spring.internal.listener.RedeliveringContainer;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StarterSwitch;
@@ -27,8 +26,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.util.function.ThrowingConsumer;
 
 /** The subscriber of a {@link PubSubListenerContainer}, and the guard in front of its handler. Thread-safe. */
-sealed class PubSubListener extends ListenerContainer
-        implements LeaderContainer, RedeliveringContainer, RetryingContainer permits BatchListener {
+sealed class PubSubListener extends ListenerContainer implements LeaderContainer, RetryingContainer
+        permits BatchListener {
     /** The container's bean, and its subscription. */
     record Owner(
             String name,
@@ -148,11 +147,6 @@ sealed class PubSubListener extends ListenerContainer
     private void awaitAcknowledgements() {
         Acknowledgements.awaitSent(
                 name(), this::awaitQuiet, subscription::isFlushing, subscription::finishedPrefetched);
-    }
-
-    @Override
-    public boolean redelivers() {
-        return true;
     }
 
     @Override

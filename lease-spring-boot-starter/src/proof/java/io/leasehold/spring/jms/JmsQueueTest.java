@@ -50,24 +50,6 @@ class JmsQueueTest extends ListenerContract {
                 .hasSize(warns ? 1 : 0);
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "true, false, false, true",
-        "false, false, false, false",
-        "true, true, false, false",
-        "true, true, true, true"
-    })
-    void onlyATransactedQueueOrDurableTopicCountsAsRedelivering(
-            boolean transacted, boolean topic, boolean durable, boolean redelivers) {
-        DefaultMessageListenerContainer container = new DefaultMessageListenerContainer();
-        container.setSessionTransacted(transacted);
-        container.setPubSubDomain(topic);
-        container.setSubscriptionDurable(durable);
-
-        assertThat(((JmsContainer) JmsContainer.of("orders", container)).redelivers())
-                .isEqualTo(redelivers);
-    }
-
     /** Artemis drops a message after ten delivery attempts. */
     @Test
     void handOversCostNoDeliveryAttempts() {

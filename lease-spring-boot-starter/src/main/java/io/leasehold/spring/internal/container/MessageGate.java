@@ -72,17 +72,14 @@ public final class MessageGate {
     }
 
     /** See {@code ListenerContainer.enter()}. */
-    public void enter(BooleanSupplier containerRunning, BooleanSupplier redelivers) {
+    public void enter(BooleanSupplier containerRunning) {
         // Counted before the check, so that a step-down that begins after the check waits for this message.
         messages.begin();
         boolean begun = false;
         try {
             Group current = group;
-            if (current != null) {
-                if (!current.admission().beginMessage(FAILURE.get() == null, subject)) {
-                    refuse(current, containerRunning);
-                }
-                LeaderContext.markAsMessage(redelivers);
+            if (current != null && !current.admission().beginMessage(FAILURE.get() == null, subject)) {
+                refuse(current, containerRunning);
             }
             refusing.set(false);
             begun = true;

@@ -14,8 +14,7 @@ public final class JobBusyException extends IllegalStateException {
     JobBusyException(LeaderOnlyMethod job, CompletableFuture<?> endOfRun) {
         super(
                 "The job " + job
-                        + " is still running, or a hand-over began while a message waited for it."
-                        + " A caller waits with a database connection for only 45 seconds, and"
+                        + " is still running. A caller waits with a database connection for only 45 seconds, and"
                         + " such callers may take only a third of the pool. On MySQL and MariaDB, a job may wait for only a"
                         + " second once its transaction has used a table. Call the job outside the transaction, or make it @Async");
         this.endOfRun = endOfRun;

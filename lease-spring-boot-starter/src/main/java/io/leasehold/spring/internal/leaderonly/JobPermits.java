@@ -106,7 +106,7 @@ final class JobPermits {
 
         /**
          * Waits for the earlier calls, unless this one is part of the running one. Returns false if the term ends first, or if
-         * the thread holds a connection and may not wait any longer, or if its message has to go to the next leader.
+         * the thread holds a connection and may not wait any longer.
          */
         boolean acquire(LeaseRuntime runtime) {
             if (!enqueue()) {
@@ -130,10 +130,6 @@ final class JobPermits {
                         await(runtime.either(granted, ended, NESTED_WAIT));
                     } finally {
                         longWaits.decrementAndGet();
-                    }
-                    // Another run would delay the hand-over. The message rolls back, and goes to the next leader.
-                    if (context.canBeLeftToNextLeader() && ThreadTransaction.isActive()) {
-                        return false;
                     }
                 }
             }

@@ -5,7 +5,6 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.RunningCalls;
 import io.leasehold.state.Transactions;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +23,6 @@ public final class LeaderContext {
             TermWork of,
             boolean late,
             boolean queued,
-            BooleanSupplier redelivered,
             RunningCalls.Call call,
             @Nullable Work outer) {}
 
@@ -68,16 +66,6 @@ public final class LeaderContext {
     public boolean isNestedIn(LeaderContext other) {
         for (Work each = work; each != null; each = each.outer) {
             if (each == other.work) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Whether this is part of a message whose term is ending, and which the next leader gets if it fails. */
-    public boolean canBeLeftToNextLeader() {
-        for (Work each = work; each != null && !each.queued; each = each.outer) {
-            if (each.of.term().isSurrendering() && each.redelivered.getAsBoolean()) {
                 return true;
             }
         }
@@ -138,13 +126,7 @@ public final class LeaderContext {
 
     /** Begins a message or a call. {@link #exit()} must follow on the same thread. */
     static void enter(TermWork of, boolean late, boolean queued, RunningCalls.Call call) {
-        setWork(new Work(of, late, queued || current().wasQueued(), () -> false, call, current().work));
-    }
-
-    /** Marks the work that has just begun as a message, and says whether it is redelivered after a refusal. */
-    public static void markAsMessage(BooleanSupplier redelivered) {
-        Work begun = Objects.requireNonNull(current().work);
-        setWork(new Work(begun.of, begun.late, begun.queued, redelivered, begun.call, begun.outer));
+        setWork(new Work(of, late, queued || current().wasQueued(), call, current().work));
     }
 
     public static void exit() {

@@ -23,10 +23,15 @@ public final class WaitingCall {
         FutureTask<Boolean> result = new FutureTask<>(call, true);
         Thread thread = new Thread(result);
         thread.start();
+        endFirstSecond(context, thread);
+        return result;
+    }
+
+    /** The same for a call that a container makes on its own thread. */
+    public static void endFirstSecond(ApplicationContext context, Thread thread) {
         Object first = await().until(() -> waitOf(thread), Objects::nonNull);
         context.getBean(TestClock.class).advance(Duration.ofSeconds(1));
-        await().until(() -> result.isDone() || !first.equals(Objects.requireNonNullElse(waitOf(thread), first)));
-        return result;
+        await().until(() -> !thread.isAlive() || !first.equals(Objects.requireNonNullElse(waitOf(thread), first)));
     }
 
     /** Identifies the thread's current wait for a future. */

@@ -219,7 +219,6 @@ class WaitingCallersTest {
                 .hasSize(nested ? callers - served : 0);
     }
 
-    /** No broker would give such a call to the next leader. */
     @Test
     void aWaitingCallOutsideAMessageStillRunsDuringAHandOver() throws Exception {
         try (JobCluster other = new JobCluster()) {
