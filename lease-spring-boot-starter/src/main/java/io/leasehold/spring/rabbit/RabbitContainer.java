@@ -165,6 +165,16 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
             }
             throw new ImmediateRequeueAmqpException(refused);
         }
+        // Refusing this retry would lose a message that is already acknowledged, or whose queue is deleted.
+        if (!container.isActive()
+                && !container.getAcknowledgeMode().isAutoAck()
+                && Stream.of(arguments)
+                        .anyMatch(argument -> argument instanceof Channel channel && !channel.isOpen())) {
+            LOG.warn(
+                    "Listener {} handles a message whose channel has closed, as in a retry during a hand-over. The next"
+                            + " leader may commit it too, so recognize duplicates by a key",
+                    name());
+        }
     }
 
     /** Requeues a prefetched message once a stop has begun. */

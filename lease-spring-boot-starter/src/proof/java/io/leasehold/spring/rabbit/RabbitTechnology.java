@@ -119,6 +119,10 @@ final class RabbitTechnology implements ListenerTechnology {
                 QueueBuilder.durable(destination).quorum().deliveryLimit(limit).build());
     }
 
+    void deleteWithConsumers(String destination) {
+        limited.put(destination, QueueBuilder.durable(destination).autoDelete().build());
+    }
+
     private Queue queue(String destination) {
         return limited.getOrDefault(destination, new Queue(destination));
     }

@@ -7,12 +7,16 @@ import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.support.LateWork;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -188,6 +192,61 @@ class RabbitTest extends ListenerContract {
                 "plain-listener=true",
                 "spring.rabbitmq.listener.simple.retry.enabled=true",
                 "spring.rabbitmq.listener.simple.retry.max-retries=0");
+    }
+
+    /** A healthy message keeps the term open. Unless the failed message is requeued, its retry is the only copy. */
+    @ParameterizedTest
+    @CsvSource({"simple, auto, true, 1", "direct, auto, true, 1", "simple, none, false, 1", "simple, auto, false, 2"})
+    void aRetryDuringAHandOverLosesNothingAndWarnsOfADuplicate(
+            String kind, String mode, boolean autoDelete, int times, CapturedOutput output) {
+        if (autoDelete) {
+            RABBIT.deleteWithConsumers(destination());
+        }
+        String prefix = "spring.rabbitmq.listener." + kind;
+        String[] properties = {
+            "spring.rabbitmq.listener.type=" + kind,
+            prefix + ".acknowledge-mode=" + mode,
+            prefix + ".prefetch=1",
+            prefix + ".retry.enabled=true",
+            prefix + ".retry.initial-interval=50ms"
+        };
+        AtomicBoolean failed = new AtomicBoolean();
+        CompletableFuture<Boolean> handOver = new CompletableFuture<>();
+        CompletableFuture<Boolean> retriesEnded = new CompletableFuture<>();
+        ListeningReplica leader = start(
+                (lease, text) -> {
+                    if (text.equals("healthy")) {
+                        await().until(retriesEnded::isDone);
+                    } else if (failed.compareAndSet(false, true)) {
+                        await().until(handOver::isDone);
+                        throw new IllegalStateException("fails once");
+                    } else {
+                        retriesEnded.complete(true);
+                    }
+                },
+                properties);
+        await().until(() -> leader.listeners().stage() == Stage.STARTED);
+        publish("failing");
+        await().until(failed::get);
+        publish("healthy");
+        await().until(() -> leader.received().begun().size() == 2);
+
+        leader.lease().rest(Duration.ofDays(1));
+        await().until(() -> leader.listeners().running().isEmpty());
+        handOver.complete(true);
+        await().until(leader::isIdle);
+        ListeningReplica next = startLeader("consumers=1");
+        publish("later");
+        await().until(() -> next.received().done().contains("later"));
+
+        assertThat(List.of(leader, next))
+                .flatMap(replica -> replica.received().done())
+                .containsOnlyOnce("healthy", "later")
+                .filteredOn("failing"::equals)
+                .hasSize(times);
+        if (times > 1) {
+            assertThat(output).contains("The next leader may commit it too");
+        }
     }
 
     /** Which the listener cannot handle. */

@@ -91,7 +91,7 @@ public record ListeningReplica(
                         await().pollInterval(ListenerContract.PUBLISH_INTERVAL).until(step));
     }
 
-    boolean isIdle() {
+    public boolean isIdle() {
         ListenersStatus status = listeners();
         return status.stage() == Stage.HELD_BACK
                 && status.inFlight() == 0
