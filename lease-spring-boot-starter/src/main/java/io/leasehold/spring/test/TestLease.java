@@ -153,7 +153,7 @@ public final class TestLease {
 
     /**
      * Simulates an outage of the lease store, and returns at once. Every read and write of the lease fails until the
-     * test calls {@link #thaw()}, {@link #grant()} or {@link #revoke()}.
+     * test calls {@link #thaw()}, {@link #grant()}, {@link #revoke()} or {@link #fence()}.
      *
      * <p>A leader keeps working until only the drain timeout is left of its term. It then stops its listeners, and its
      * term ends by the deadline. A standby remains a standby.
@@ -171,30 +171,27 @@ public final class TestLease {
     /**
      * Simulates a successor that opens the state. The application's term ends before this method returns. Checkpoints
      * and the transactions of the leader's work then fail with {@link NotHolderException}. This method doesn't wait for
-     * the work to stop, so the work itself may call it.
+     * the work to stop, so the work itself may call it. The successor keeps the lease until {@link #grant()}.
      */
     public void fence() {
         Optional<Lease> term = application.get().lease().current();
         LeaseSnapshot found = readLease();
         long epoch = Math.max(found.epoch(), states.head().epoch()) + 1;
         states.open(epoch, OTHER, Objects.requireNonNull(found.leaseId()));
-        term.ifPresent(this::end);
+        term.filter(Lease::keepsState).ifPresent(TestLease::tryCommit);
+        store.setFrozen(false);
+        claimForOther();
+        term.ifPresent(fenced -> await("end its term", () -> !fenced.isHeld()));
     }
 
-    private void end(Lease fenced) {
-        if (fenced.keepsState()) {
-            outsideTransaction(() -> {
-                try {
-                    fenced.state().commit("fenced", "true");
-                } catch (StateFenceException | NotHolderException expected) {
-                    // The refused commit ends the term. Otherwise only the next renewal would.
-                }
-            });
-        } else {
-            store.setFrozen(false);
-            claimForOther();
-        }
-        await("end its term", () -> !fenced.isHeld());
+    private static void tryCommit(Lease fenced) {
+        outsideTransaction(() -> {
+            try {
+                fenced.state().commit("fenced", "true");
+            } catch (StateFenceException | NotHolderException expected) {
+                // The refused commit ends the term. Otherwise only the next renewal would.
+            }
+        });
     }
 
     /** Runs a task on another thread and waits for it, so that its commits don't join the transaction of the test. */

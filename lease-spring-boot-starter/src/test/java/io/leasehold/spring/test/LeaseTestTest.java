@@ -19,6 +19,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -124,6 +126,28 @@ class LeaseTestTest {
         assertThatThrownBy(() -> state.commit("a", "3")).isInstanceOf(NotHolderException.class);
         await().until(() -> !application.isHeld() && !poller.isRunning());
         await().untilAsserted(() -> assertThat(losses.reasons).containsExactly(SurrenderReason.FENCED));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFencedLeaderLeadsAgainWithItsCheckpoints(boolean frozen, TestLease lease) {
+        long first = lease.grant().requireEpoch();
+        state.commit("a", "1");
+        if (frozen) {
+            lease.freeze();
+        }
+        lease.fence();
+
+        assertThat(lease.grant().requireEpoch()).isGreaterThan(first);
+        assertThat(poller.isRunning()).isTrue();
+        assertThat(state.entries()).containsOnlyKeys("a");
+    }
+
+    @Test
+    void aFencedStandbyCanLead(TestLease lease) {
+        lease.fence();
+
+        assertThat(lease.grant().isHeld()).isTrue();
     }
 
     @RepeatedTest(2)
