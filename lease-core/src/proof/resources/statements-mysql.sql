@@ -1,11 +1,13 @@
+deallocate prepare leasehold
 insert into lease (name, epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
 insert into lease select * from lease where name = '' and name = '-'
 insert into lease_state (lease_id, holder, epoch, sequence, entries, name) values (?, ?, ?, ?, ?, ?)
 insert into lease_state select * from lease_state where name = '' and name = '-'
+prepare leasehold from 'update lease_state set entries = entries'
 select @@global.innodb_flush_log_at_trx_commit
 select @@max_allowed_packet
-select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, coalesce(nullif(in_schema, ''), database())) from (select ? as of_table, ? as in_schema) as given
-select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, table_schema) from information_schema.columns where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and column_name = 'entries' and privileges like '%select%update%'
+select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, if(@@lower_case_table_names, lower(in_schema), in_schema)) from (select ? as of_table, coalesce(nullif(?, ''), database()) as in_schema) as given
+select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, if(@@lower_case_table_names, lower(table_schema), table_schema)) from information_schema.columns where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and column_name = 'entries' and privileges like '%select%update%'
 select epoch from lease_state where name = ? and epoch = ? and holder = ? lock in share mode
 select epoch, sequence, holder, claim, ttl, expires_at, released, state, process, terms from lease where name = ''
 select get_lock(concat('leasehold-', ?, '-', connection_id()), 0)

@@ -15,27 +15,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Recognizes the state table on the connection of a transaction. Comparing URLs isn't enough: two URLs may name the
- * same database, and one URL may lead to several schemas. Only the catalog is queried, because on PostgreSQL a missing
- * table would abort the transaction. Thread-safe.
+ * same database, and one URL may lead to several schemas. The table isn't queried until it is found, because on PostgreSQL
+ * a missing table would abort the transaction. Thread-safe.
  */
 final class TableIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(TableIdentity.class);
 
     private final SessionExecutor sessions;
     private final String qualifiedTable;
-    private final String schema;
-    private final String table;
     private volatile Optional<String> own = Optional.empty();
     private volatile boolean identifiable;
     /** The last value of {@link #own} that has failed a combined check. */
     private volatile Optional<String> missed = Optional.empty();
 
     TableIdentity(SessionExecutor sessions, String qualifiedTable) {
-        int dot = qualifiedTable.indexOf('.');
         this.sessions = sessions;
         this.qualifiedTable = qualifiedTable;
-        this.schema = dot < 0 ? "" : qualifiedTable.substring(0, dot);
-        this.table = qualifiedTable.substring(dot + 1);
     }
 
     /** Whether the table's name means the same table on that connection, and its user may update it. */
@@ -45,7 +40,7 @@ final class TableIdentity {
         if (query == null || !dialect.matchesDriverOf(connection)) {
             return false;
         }
-        Optional<String> other = read(query, connection);
+        Optional<String> other = dialect.identify(connection, qualifiedTable, own.orElse(null));
         return other.isPresent() && isOwn(query, other);
     }
 
@@ -136,12 +131,6 @@ final class TableIdentity {
     }
 
     private Optional<String> read(String query, Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(query)) {
-            statement.setString(1, table);
-            statement.setString(2, schema);
-            try (ResultSet result = statement.executeQuery()) {
-                return result.next() ? Optional.of(result.getString(1)) : Optional.empty();
-            }
-        }
+        return Dialect.readIdentity(connection, query, qualifiedTable);
     }
 }

@@ -9,6 +9,8 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -212,6 +214,27 @@ public abstract class Dialect {
      */
     public @Nullable String presumedIdentity() {
         return tableIdentity();
+    }
+
+    /**
+     * Returns the result of {@link #tableIdentity} in a transaction that the application may not have used yet.
+     *
+     * @param known an earlier identity of the wanted table. The result may be empty for a table that can't be that one
+     */
+    public Optional<String> identify(Connection transaction, String table, @Nullable String known) throws SQLException {
+        return readIdentity(transaction, Objects.requireNonNull(tableIdentity()), table);
+    }
+
+    /** Runs {@link #tableIdentity} or {@link #presumedIdentity}. The table's name may include its schema. */
+    public static Optional<String> readIdentity(Connection connection, String query, String table) throws SQLException {
+        int dot = table.indexOf('.');
+        try (PreparedStatement statement = connection.prepareStatement(query)) {
+            statement.setString(1, table.substring(dot + 1));
+            statement.setString(2, dot < 0 ? "" : table.substring(0, dot));
+            try (ResultSet result = statement.executeQuery()) {
+                return result.next() ? Optional.of(result.getString(1)) : Optional.empty();
+            }
+        }
     }
 
     /**

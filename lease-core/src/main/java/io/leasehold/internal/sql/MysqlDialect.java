@@ -7,7 +7,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -28,9 +30,13 @@ class MysqlDialect extends Dialect {
             'Com_rename_table', 'Com_drop_table', 'Com_create_index', 'Com_drop_index', 'Com_create_view', 'Com_drop_view',
             'Com_analyze', 'Com_optimize', 'Com_lock_tables', 'Com_begin', 'Com_commit')""".formatted(ROLLBACKS);
 
+    private static final Set<SqlFailure> NO_ACCESS =
+            Set.of(SqlFailure.NO_DATABASE, SqlFailure.NO_TABLE, SqlFailure.OTHER_COLUMNS, SqlFailure.DENIED);
+
     private record Counters(long rollbacks, long commits) {}
 
     private final long packetBytes;
+    private final AtomicBoolean warnedOfSnapshot = new AtomicBoolean();
 
     MysqlDialect() {
         this(Long.MAX_VALUE);
@@ -183,7 +189,8 @@ class MysqlDialect extends Dialect {
     @Override
     public String tableIdentity() {
         return """
-                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, table_schema)
+                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir,
+                if(@@lower_case_table_names, lower(table_schema), table_schema))
                 from information_schema.columns
                 where table_name = ? and table_schema = coalesce(nullif(?, ''), database())
                 and column_name = 'entries' and privileges like '%select%update%'
@@ -193,9 +200,47 @@ class MysqlDialect extends Dialect {
     @Override
     public String presumedIdentity() {
         return """
-                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, coalesce(nullif(in_schema, ''), database()))
-                from (select ? as of_table, ? as in_schema) as given
+                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir,
+                if(@@lower_case_table_names, lower(in_schema), in_schema))
+                from (select ? as of_table, coalesce(nullif(?, ''), database()) as in_schema) as given
                 """;
+    }
+
+    /**
+     * MySQL's catalog is in InnoDB, so a query of it would take the snapshot before the application has its locks.
+     * Preparing an update checks the same column and privileges without a snapshot.
+     */
+    @Override
+    public Optional<String> identify(Connection transaction, String table, @Nullable String known) throws SQLException {
+        if (transaction.getMetaData().getDatabaseProductVersion().contains("MariaDB")) {
+            return super.identify(transaction, table, known);
+        }
+        String presumed = readIdentity(transaction, presumedIdentity(), table).orElseThrow();
+        // Spares other databases a failing statement. A failover changes the server, but not the schema.
+        if (known != null && !presumed.endsWith(known.substring(known.lastIndexOf('/')))) {
+            return Optional.empty();
+        }
+        try {
+            execute(transaction, "prepare leasehold from 'update " + table + " set entries = entries'");
+            execute(transaction, "deallocate prepare leasehold");
+            return Optional.of(presumed);
+        } catch (SQLException e) {
+            SqlFailure failure = SqlFailure.of(e);
+            if (NO_ACCESS.contains(failure)) {
+                return Optional.empty();
+            }
+            if (SqlFailure.isOperational(e)) {
+                throw e;
+            }
+            if (failure != SqlFailure.READ_ONLY && warnedOfSnapshot.compareAndSet(false, true)) {
+                LOG.warn(
+                        "PREPARE has failed on MySQL ({}), so the lookup of {} takes the transaction's snapshot. Its"
+                                + " queries can miss rows that were committed before it got its locks. Allow PREPARE, or use read committed",
+                        SqlFailure.code(e),
+                        table);
+            }
+            return super.identify(transaction, table, known);
+        }
     }
 
     @Override

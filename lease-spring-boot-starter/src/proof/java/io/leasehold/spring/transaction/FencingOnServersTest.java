@@ -63,6 +63,15 @@ class FencingOnServersTest {
 
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+    void aSuccessorDoesNotWaitForTheKeysOfAFrozenLeaderOnASecondPool(Database server) throws Exception {
+        String url = server.create();
+        lead(
+                runner(() -> new DriverManagerDataSource(url), url),
+                leader -> assertTakeoverFromFrozenLeader(leader, url));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
     void aSuccessorDoesNotWaitForTheKeysOfAFrozenLeader(Database server) throws Exception {
         String url = server.create();
         lead(runner(url), leader -> assertTakeoverFromFrozenLeader(leader, url));

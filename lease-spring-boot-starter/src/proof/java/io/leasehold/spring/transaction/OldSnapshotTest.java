@@ -160,6 +160,15 @@ class OldSnapshotTest {
     }
 
     @Test
+    void aCallerOnAnotherPoolThatHasUsedNoTableWaits() throws Exception {
+        DataSource other = new DelegatingDataSource(context.getBean(DataSource.class));
+        context.getBean(DataSourceTransactionManager.class).setDataSource(other);
+        jdbc.setDataSource(other);
+
+        assertServed(callDuringRun(jobs::joining, () -> {}, () -> {}));
+    }
+
+    @Test
     void aCallerAtReadCommittedWaits() throws Exception {
         transaction.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
 
