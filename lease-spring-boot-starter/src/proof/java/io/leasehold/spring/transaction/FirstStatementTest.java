@@ -8,12 +8,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.internal.transaction.EarlyRollback;
-import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -22,13 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.orm.jpa.JpaTransactionManager;
-import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
-import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
-import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.jta.JtaTransactionManager;
 
 /** The statements that precede the application's first one take no snapshot, and leave other databases unchanged. */
@@ -38,22 +31,6 @@ class FirstStatementTest {
         JDBC,
         JPA,
         JTA
-    }
-
-    static class Jpa {
-        @Bean
-        LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource pool) {
-            LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
-            factory.setDataSource(pool);
-            factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-            factory.setManagedTypes(PersistenceManagedTypes.of(FencingOnServersTest.Order.class.getName()));
-            return factory;
-        }
-
-        @Bean
-        JpaTransactionManager transactionManager(EntityManagerFactory factory) {
-            return new JpaTransactionManager(factory);
-        }
     }
 
     @ParameterizedTest
@@ -178,7 +155,7 @@ class FirstStatementTest {
     private static ApplicationContextRunner application(Manager manager, String url, String leaseUrl) {
         return switch (manager) {
             case JDBC -> runner(() -> new DriverManagerDataSource(url), leaseUrl);
-            case JPA -> application(Manager.JDBC, url, leaseUrl).withUserConfiguration(Jpa.class);
+            case JPA -> application(Manager.JDBC, url, leaseUrl).withUserConfiguration(JpaCallbacksTest.Jpa.class);
             case JTA ->
                 runner(() -> Jta.xaPool(url), leaseUrl).withBean(JtaTransactionManager.class, Jta::transactionManager);
         };
