@@ -219,7 +219,7 @@ public abstract class Dialect {
     /**
      * Returns the result of {@link #tableIdentity} in a transaction that the application may not have used yet.
      *
-     * @param known an earlier identity of the wanted table. The result may be empty for a table that can't be that one
+     * @param known the state table's last known identity. A dialect may return an empty result for any other schema
      */
     public Optional<String> identify(Connection transaction, String table, @Nullable String known) throws SQLException {
         return readIdentity(transaction, Objects.requireNonNull(tableIdentity()), table);

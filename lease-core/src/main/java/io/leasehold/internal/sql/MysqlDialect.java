@@ -216,7 +216,7 @@ class MysqlDialect extends Dialect {
             return super.identify(transaction, table, known);
         }
         String presumed = readIdentity(transaction, presumedIdentity(), table).orElseThrow();
-        // Spares other databases a failing statement. A failover changes the server, but not the schema.
+        // Skips unrelated databases. Only the schema is compared, because a failover changes the server.
         if (known != null && !presumed.endsWith(known.substring(known.lastIndexOf('/')))) {
             return Optional.empty();
         }
@@ -234,8 +234,8 @@ class MysqlDialect extends Dialect {
             }
             if (failure != SqlFailure.READ_ONLY && warnedOfSnapshot.compareAndSet(false, true)) {
                 LOG.warn(
-                        "PREPARE has failed on MySQL ({}), so the lookup of {} takes the transaction's snapshot. Its"
-                                + " queries can miss rows that were committed before it got its locks. Allow PREPARE, or use read committed",
+                        "PREPARE has failed on MySQL ({}), so the lookup of {} takes the transaction's snapshot."
+                                + " A query after a lock can then miss committed rows. Allow PREPARE, or use read committed",
                         SqlFailure.code(e),
                         table);
             }

@@ -171,7 +171,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
                 && Stream.of(arguments)
                         .anyMatch(argument -> argument instanceof Channel channel && !channel.isOpen())) {
             LOG.warn(
-                    "Listener {} handles a message whose channel has closed, as in a retry during a hand-over. The next"
+                    "Listener {} is handling a message on a closed channel, probably a retry during a hand-over. The next"
                             + " leader may commit it too, so recognize duplicates by a key",
                     name());
         }
