@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 
 /** One connection through a {@link FaultProxy}. Safe for use by several threads. */
@@ -26,6 +27,7 @@ final class FaultLink {
     private boolean clientIsGone;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile boolean forNotices;
+    private final AtomicBoolean answered = new AtomicBoolean(true);
 
     FaultLink(FaultProxy proxy, Socket client, Socket server) throws IOException {
         this.proxy = proxy;
@@ -79,6 +81,9 @@ final class FaultLink {
             InputStream in = client.getInputStream();
             byte[] chunk = new byte[CHUNK];
             for (int length = in.read(chunk); length >= 0; length = in.read(chunk)) {
+                if (answered.getAndSet(false)) {
+                    proxy.beginRoundTrip();
+                }
                 request(Arrays.copyOf(chunk, length));
             }
         } catch (IOException e) {
@@ -110,6 +115,7 @@ final class FaultLink {
             InputStream in = server.getInputStream();
             byte[] chunk = new byte[CHUNK];
             for (int length = in.read(chunk); length >= 0; length = in.read(chunk)) {
+                answered.set(true);
                 if (proxy.passes(this)) {
                     reply(chunk, length);
                 }

@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,8 @@ public final class FaultProxy implements AutoCloseable {
     private volatile Duration dripPause = Duration.ZERO;
     private volatile CountDownLatch dripping = new CountDownLatch(0);
     private volatile int repliesLost;
+    private volatile Duration latency = Duration.ZERO;
+    private final LongAdder roundTrips = new LongAdder();
 
     /**
      * A proxy that passes everything on.
@@ -96,6 +100,21 @@ public final class FaultProxy implements AutoCloseable {
     public void drip(Duration pause) {
         dripPause = pause;
         dripping = new CountDownLatch(1);
+    }
+
+    /** From now on each round trip takes at least this much longer. */
+    public void addLatency(Duration perRoundTrip) {
+        latency = perRoundTrip;
+    }
+
+    /** A round trip begins with a connection's first request, and with the first request after each reply. */
+    public long roundTrips() {
+        return roundTrips.sum();
+    }
+
+    void beginRoundTrip() {
+        roundTrips.increment();
+        LockSupport.parkNanos(latency.toNanos());
     }
 
     /** How many pieces of replies were lost so far. */

@@ -20,6 +20,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.dao.DataIntegrityViolationException;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The ways to receive orders that {@link PubSubBenchmark} compares. The plain ones run without the starter, so they have no fence. */
@@ -31,6 +32,14 @@ enum OrderReceiver {
     BATCHES;
 
     private static final int BATCH_SIZE = 100;
+
+    /** The receiver that does the same work without the starter. */
+    OrderReceiver baseline() {
+        return switch (this) {
+            case CONTAINER, PLAIN -> PLAIN;
+            case BATCHES, PLAIN_BATCHES -> PLAIN_BATCHES;
+        };
+    }
 
     /** Closing the result stops the receiver and its application. */
     AutoCloseable start(SpringApplicationBuilder shop, Function<OrderStore, Consumer<List<Order>>> work) {
@@ -73,7 +82,21 @@ enum OrderReceiver {
         }
     }
 
+    /** Retries the messages of a failed batch one by one. */
     private static void handle(List<BasicAcknowledgeablePubsubMessage> messages, Consumer<List<Order>> handler) {
+        try {
+            handleAndAcknowledge(messages, handler);
+        } catch (DataIntegrityViolationException refused) {
+            if (messages.size() == 1) {
+                Future<Void> unused = messages.get(0).nack();
+            } else {
+                messages.forEach(message -> handle(List.of(message), handler));
+            }
+        }
+    }
+
+    private static void handleAndAcknowledge(
+            List<BasicAcknowledgeablePubsubMessage> messages, Consumer<List<Order>> handler) {
         List<Order> orders = new ArrayList<>(messages.size());
         for (BasicAcknowledgeablePubsubMessage message : messages) {
             orders.add(JsonMapper.shared()

@@ -1,14 +1,16 @@
 package io.leasehold.spring.integration;
 
+import static io.leasehold.spring.integration.OrderLoad.PREFETCH;
 import static io.leasehold.spring.integration.OrderReceiver.BATCHES;
-import static io.leasehold.spring.integration.OrderReceiver.CONTAINER;
-import static io.leasehold.spring.integration.OrderReceiver.PLAIN;
-import static io.leasehold.spring.integration.OrderReceiver.PLAIN_BATCHES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import io.leasehold.faults.FaultProxy;
+import io.leasehold.jdbc.PostgresServer;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.integration.OrderLoad.Result;
+import io.leasehold.spring.integration.PubSubFeed.BadOrders;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.pubsub.OrderShop;
 import io.leasehold.spring.pubsub.PubSubListenerContainer;
@@ -17,18 +19,20 @@ import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.transaction.Database;
 import io.leasehold.store.LeaseStore;
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.IntFunction;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -37,35 +41,64 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.util.TestPropertyValues;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.function.ThrowingConsumer;
 
 /** Measures the throughput on Pub/Sub, a hand-over, and the cost of bad messages. Runs only when it is named: {@code -Dtest=PubSubBenchmark}. */
 class PubSubBenchmark {
     private static final int ROUNDS = Integer.getInteger("leasehold.bench.rounds", 5);
     private static final int MESSAGES = 1500;
-    private static final String PREFETCH =
-            "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count=";
+    private static final int WARM_UP_ROUNDS = 2;
 
-    private record Load(OrderReceiver receiver, int threads, int percentBad) {}
+    private record Round(Result own, Result baseline) {}
 
+    /** The loads and their baselines alternate. {@code -Dleasehold.bench.only} selects loads. */
     @Test
-    @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    void throughputOfReading() throws Exception {
-        compare(false, Map.of(new Load(CONTAINER, 4, 0), List.of(new Load(PLAIN, 4, 0))));
+    @Timeout(value = 60, unit = TimeUnit.MINUTES)
+    void throughput() throws Exception {
+        Map<OrderLoad, List<Round>> results = new EnumMap<>(OrderLoad.class);
+        try (EmbeddedPostgres server = PostgresServer.builder()
+                        .setServerConfig("fsync", "on")
+                        .setServerConfig("synchronous_commit", "on")
+                        .start();
+                FaultProxy database = new FaultProxy(server.getPort())) {
+            database.addLatency(Duration.ofNanos(500_000));
+            for (int number = -WARM_UP_ROUNDS; number < ROUNDS; number++) {
+                for (OrderLoad load : selectedLoads()) {
+                    Round round = new Round(load.measure(database), load.measureBaseline(database));
+                    if (number >= 0) {
+                        results.computeIfAbsent(load, first -> new ArrayList<>())
+                                .add(round);
+                    }
+                }
+            }
+        }
+        results.forEach((load, rounds) -> System.out.printf(
+                "Throughput of %s: %s per second, baseline %s, share in %% %s; round trips %s, baseline %s%n",
+                load,
+                medianAndRange(rounds, "%,.0f", round -> round.own().rate()),
+                medianAndRange(rounds, "%,.0f", round -> round.baseline().rate()),
+                medianAndRange(
+                        rounds,
+                        "%.0f",
+                        round -> 100 * round.own().rate() / round.baseline().rate()),
+                medianAndRange(rounds, "%.2f", round -> round.own().roundTrips()),
+                medianAndRange(rounds, "%.2f", round -> round.baseline().roundTrips())));
     }
 
-    @Test
-    @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    void throughputOfStoring() throws Exception {
-        Load plain = new Load(PLAIN, 4, 0);
-        Map<Load, List<Load>> baselines = new LinkedHashMap<>();
-        baselines.put(new Load(CONTAINER, 4, 0), List.of(plain));
-        baselines.put(new Load(BATCHES, 4, 0), List.of(plain, new Load(PLAIN_BATCHES, 4, 0)));
-        baselines.put(new Load(BATCHES, 4, 1), List.of(plain));
-        baselines.put(new Load(CONTAINER, 32, 0), List.of(new Load(PLAIN, 32, 0)));
-        compare(true, baselines);
+    private static List<OrderLoad> selectedLoads() {
+        String only = System.getProperty("leasehold.bench.only", "");
+        return only.isEmpty()
+                ? List.of(OrderLoad.values())
+                : Stream.of(only.split(",")).map(OrderLoad::valueOf).toList();
+    }
+
+    private static String medianAndRange(List<Round> rounds, String format, ToDoubleFunction<Round> figure) {
+        List<String> sorted = rounds.stream()
+                .mapToDouble(figure)
+                .sorted()
+                .mapToObj(value -> String.format(Locale.ROOT, format, value))
+                .toList();
+        return sorted.get(sorted.size() / 2) + " (" + sorted.get(0) + "-" + sorted.get(sorted.size() - 1) + ")";
     }
 
     /** The handler blocks halfway through the backlog, so this shows both a growing queue and a leak. */
@@ -74,9 +107,10 @@ class PubSubBenchmark {
     void heapOfBatches(long backlog) throws Exception {
         AtomicLong handled = new AtomicLong();
         CompletableFuture<Boolean> measured = new CompletableFuture<>();
-        try (PubSubFeed feed = new PubSubFeed(backlog, 0);
-                AutoCloseable shop =
-                        BATCHES.start(OrderShop.of(feed.address(), Database.POSTGRESQL.create()), store -> orders -> {
+        String database = Database.POSTGRESQL.create();
+        try (PubSubFeed feed = new PubSubFeed(backlog, BadOrders.NONE);
+                AutoCloseable shop = BATCHES.start(
+                        OrderShop.of(feed.address(), database).properties(PREFETCH + 10_000), store -> orders -> {
                             if (handled.addAndGet(orders.size()) >= backlog / 2) {
                                 measured.join();
                             }
@@ -90,68 +124,6 @@ class PubSubBenchmark {
             measured.complete(true);
             await().until(() -> handled.get() == backlog);
         }
-    }
-
-    /** The loads alternate, after three rounds of warm-up. */
-    private static void compare(boolean stores, Map<Load, List<Load>> baselines) throws Exception {
-        String database = Database.POSTGRESQL.create();
-        List<Load> loads = baselines.entrySet().stream()
-                .flatMap(each -> Stream.concat(Stream.of(each.getKey()), each.getValue().stream()))
-                .distinct()
-                .toList();
-        long[][] rates = new long[loads.size()][ROUNDS];
-        for (int round = -3; round < ROUNDS; round++) {
-            for (int i = 0; i < loads.size(); i++) {
-                rates[i][Math.max(0, round)] = messagesPerSecond(loads.get(i), stores, database);
-            }
-        }
-        baselines.forEach((load, others) -> others.forEach(baseline -> {
-            long[] own = rates[loads.indexOf(load)];
-            long[] other = rates[loads.indexOf(baseline)];
-            System.out.printf(
-                    "Messages per second, %s: %s %s, %s %s, share in %% %s%n",
-                    stores ? "storing" : "reading",
-                    load,
-                    sorted(round -> own[round]),
-                    baseline,
-                    sorted(round -> other[round]),
-                    sorted(round -> 100 * own[round] / other[round]));
-        }));
-    }
-
-    private static List<Long> sorted(IntFunction<Long> ofRound) {
-        return IntStream.range(0, ROUNDS).mapToObj(ofRound).sorted().toList();
-    }
-
-    private static long messagesPerSecond(Load load, boolean stores, String database) throws Exception {
-        JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(database));
-        jdbc.execute(
-                "drop table if exists orders; create table orders (number bigint primary key, text text not null)");
-        LongAdder handled = new LongAdder();
-        long rate;
-        try (PubSubFeed feed = new PubSubFeed(Long.MAX_VALUE, load.percentBad());
-                AutoCloseable shop = load.receiver()
-                        .start(
-                                OrderShop.of(feed.address(), database)
-                                        .properties(
-                                                "spring.cloud.gcp.pubsub.subscriber.executor-threads=" + load.threads(),
-                                                "spring.datasource.hikari.maximum-pool-size=" + (load.threads() + 4)),
-                                store -> orders -> {
-                                    if (stores) {
-                                        store.saveAll(orders);
-                                    }
-                                    handled.add(orders.size());
-                                })) {
-            await().until(() -> handled.sum() > 0);
-            TimeUnit.SECONDS.sleep(1);
-            long before = handled.sum();
-            long begunNs = System.nanoTime();
-            TimeUnit.SECONDS.sleep(2);
-            rate = TimeUnit.SECONDS.toNanos(handled.sum() - before) / (System.nanoTime() - begunNs);
-        }
-        assertThat(jdbc.queryForObject("select count(*) from orders", Long.class))
-                .isEqualTo(stores ? handled.sum() : 0);
-        return rate;
     }
 
     /** The baseline prefetches one message for each thread, so it has nothing to give back. */

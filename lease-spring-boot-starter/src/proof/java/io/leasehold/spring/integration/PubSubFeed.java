@@ -17,26 +17,59 @@ import io.leasehold.spring.pubsub.OrderShop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A Pub/Sub server that only feeds, so that a benchmark measures the client. It creates orders as fast as the connection takes them.
- * It doesn't wait for acknowledgements, and delivers nothing again.
+ * A Pub/Sub server for one stream, which creates its orders on demand and keeps no history. It obeys the client's prefetch limit,
+ * and delivers a nacked message again before any new one.
  */
 @NullMarked
 final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements AutoCloseable {
     private static final int MESSAGES_PER_RESPONSE = 250;
 
+    /** The orders that the database refuses. */
+    enum BadOrders {
+        NONE(0, 0),
+        ONE_FOREVER(0, 0),
+        ONE_IN_1000(0.001, 5),
+        ONE_IN_100(0.01, 5);
+
+        private final double share;
+
+        /** Zero without a dead-letter policy. */
+        private final int maxAttempts;
+
+        BadOrders(double share, int maxAttempts) {
+            this.share = share;
+            this.maxAttempts = maxAttempts;
+        }
+
+        boolean includes(long number, Random random) {
+            return this == ONE_FOREVER ? number == 1 : random.nextDouble() < share;
+        }
+    }
+
+    private record Delivery(PubsubMessage message, int attempt) {}
+
     private final Server server;
     private final Random random = new Random(1);
     private final long backlog;
-    private final int percentBad;
-    private long sent;
+    private final BadOrders bad;
+    private final Map<String, Delivery> outstanding = new HashMap<>();
+    private final Queue<Delivery> redeliveries = new ArrayDeque<>();
+    private @Nullable StreamObserver<StreamingPullResponse> stream;
+    private long prefetch;
+    private long created;
 
-    PubSubFeed(long backlog, int percentBad) throws IOException {
+    PubSubFeed(long backlog, BadOrders bad) throws IOException {
         this.backlog = backlog;
-        this.percentBad = percentBad;
+        this.bad = bad;
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(this)
                 .build()
@@ -49,12 +82,12 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
 
     @Override
     public StreamObserver<StreamingPullRequest> streamingPull(StreamObserver<StreamingPullResponse> responses) {
-        var stream = (ServerCallStreamObserver<StreamingPullResponse>) responses;
-        stream.setOnCancelHandler(() -> {});
-        stream.setOnReadyHandler(() -> feed(stream));
+        ((ServerCallStreamObserver<StreamingPullResponse>) responses).setOnCancelHandler(() -> {});
         return new StreamObserver<>() {
             @Override
-            public void onNext(StreamingPullRequest request) {}
+            public void onNext(StreamingPullRequest request) {
+                receive(request, responses);
+            }
 
             @Override
             public void onError(Throwable failure) {}
@@ -64,32 +97,69 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
         };
     }
 
-    private synchronized void feed(ServerCallStreamObserver<StreamingPullResponse> stream) {
-        while (sent < backlog && stream.isReady()) {
+    private synchronized void receive(StreamingPullRequest request, StreamObserver<StreamingPullResponse> responses) {
+        if (request.getSubscription().isEmpty()) {
+            // The client reconnects if its keep-alive gets no answer.
+            responses.onNext(StreamingPullResponse.getDefaultInstance());
+        } else {
+            stream = responses;
+            prefetch = request.getMaxOutstandingMessages();
+            feed();
+        }
+    }
+
+    private void feed() {
+        while (stream != null && canDeliver()) {
             StreamingPullResponse.Builder response = StreamingPullResponse.newBuilder();
-            while (sent < backlog && response.getReceivedMessagesCount() < MESSAGES_PER_RESPONSE) {
-                String id = Long.toString(++sent);
-                String json = OrderShop.message(sent, random.nextInt(100) < percentBad);
+            while (canDeliver() && response.getReceivedMessagesCount() < MESSAGES_PER_RESPONSE) {
+                Delivery next = redeliveries.isEmpty() ? create() : redeliveries.remove();
+                String ackId = next.message().getMessageId() + "-" + next.attempt();
+                outstanding.put(ackId, next);
                 response.addReceivedMessages(ReceivedMessage.newBuilder()
-                        .setAckId(id)
-                        .setMessage(
-                                PubsubMessage.newBuilder().setMessageId(id).setData(ByteString.copyFromUtf8(json))));
+                        .setAckId(ackId)
+                        .setDeliveryAttempt(bad.maxAttempts == 0 ? 0 : next.attempt())
+                        .setMessage(next.message()));
             }
             stream.onNext(response.build());
         }
     }
 
+    private boolean canDeliver() {
+        return outstanding.size() < prefetch && (created < backlog || !redeliveries.isEmpty());
+    }
+
+    private Delivery create() {
+        created++;
+        PubsubMessage message = PubsubMessage.newBuilder()
+                .setMessageId(Long.toString(created))
+                .setData(ByteString.copyFromUtf8(OrderShop.message(created, bad.includes(created, random))))
+                .build();
+        return new Delivery(message, 1);
+    }
+
     @Override
-    public void acknowledge(AcknowledgeRequest request, StreamObserver<Empty> response) {
+    public synchronized void acknowledge(AcknowledgeRequest request, StreamObserver<Empty> response) {
+        request.getAckIdsList().forEach(outstanding::remove);
         answer(response);
     }
 
     @Override
-    public void modifyAckDeadline(ModifyAckDeadlineRequest request, StreamObserver<Empty> response) {
+    public synchronized void modifyAckDeadline(ModifyAckDeadlineRequest request, StreamObserver<Empty> response) {
+        if (request.getAckDeadlineSeconds() == 0) {
+            request.getAckIdsList().forEach(this::nack);
+        }
         answer(response);
     }
 
-    private static void answer(StreamObserver<Empty> response) {
+    private void nack(String ackId) {
+        Delivery nacked = outstanding.remove(ackId);
+        if (nacked != null && nacked.attempt() != bad.maxAttempts) {
+            redeliveries.add(new Delivery(nacked.message(), nacked.attempt() + 1));
+        }
+    }
+
+    private void answer(StreamObserver<Empty> response) {
+        feed();
         response.onNext(Empty.getDefaultInstance());
         response.onCompleted();
     }
