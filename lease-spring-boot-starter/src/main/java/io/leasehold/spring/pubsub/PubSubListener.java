@@ -198,7 +198,12 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return subscribed || (draining && !backsOff() && subscription.handlesDuringStop(delivery.getPubsubMessage()));
     }
 
-    public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
+    public final boolean isKnownBad(BasicAcknowledgeablePubsubMessage delivery) {
+        HandlerBackOff current = backOff;
+        return current != null && current.isKnownBad(delivery.getPubsubMessage().getMessageId());
+    }
+
+    public final boolean handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
@@ -211,6 +216,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
                 Future<Void> unused = reply == Reply.ACK ? delivery.ack() : delivery.nack();
             }
         }
+        return reply == Reply.ACK;
     }
 
     private boolean backsOff() {

@@ -110,8 +110,9 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      * Creates a container whose handler takes several payloads, so that they can share a transaction. One call runs at a time. It
      * gets the waiting messages in the order of their arrival, and the container never waits for a batch to fill.
      *
-     * <p>An unreadable message is nacked alone. If the handler fails, it gets each message of that batch again in a list of one.
-     * <b>It must therefore be transactional or idempotent.</b>
+     * <p>An unreadable message is nacked alone. If the handler fails, it gets the messages of that batch again in lists of 1, 1, 2, 4
+     * and so on, starting over after each failure. <b>It must therefore be transactional or idempotent.</b> A failure nacks a message
+     * only if that message was alone in its list. If the leader remembers a message as bad, each redelivery gets a call of its own.
      *
      * @param <T> the type of the payload
      * @param template connects to Pub/Sub

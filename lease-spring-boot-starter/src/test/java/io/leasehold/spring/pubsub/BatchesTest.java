@@ -2,72 +2,30 @@ package io.leasehold.spring.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
-import io.leasehold.TestClock;
-import io.leasehold.internal.Workers;
-import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.ListenersStatus;
-import io.leasehold.spring.support.MessageMeters;
-import io.leasehold.spring.support.MockPubSub;
-import io.leasehold.spring.support.Replica;
-import io.leasehold.spring.support.StarterAutoConfigurations;
-import io.leasehold.state.StateStore;
 import io.micrometer.observation.Observation;
-import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** A container for batches of three. Its handler fails for negative numbers, and blocks for zero. */
+/** A container for batches of three. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
-class BatchesTest {
-    private final MockPubSub pubSub = new MockPubSub();
-    private final TestClock clock = TestClock.stopped();
-    private final ObservationRegistry observations = ObservationRegistry.create();
-    private final List<List<Integer>> calls = new CopyOnWriteArrayList<>();
-    private final List<List<String>> replies = new ArrayList<>();
-    private final Semaphore proceed = new Semaphore(0);
-    private volatile Consumer<List<Integer>> duringCall = numbers -> {};
-
-    @SuppressWarnings("NullAway.Init")
-    private Replica leader;
-
-    enum Stop {
-        HAND_OVER,
-        PAUSE,
-        SHUTDOWN
-    }
-
-    @AfterEach
-    void close() {
-        proceed.release(100);
-        if (leader != null) {
-            leader.close();
-        }
-    }
-
+class BatchesTest extends BatchFixture {
     @Test
     void aCallGetsTheWaitingMessagesInOrderAndAcknowledgesThemAfterwards() {
         startBlocked();
@@ -216,7 +174,7 @@ class BatchesTest {
         assertReplies("ack", "nack", "nack", "ack");
         assertThat(calls).hasToString("[[0], [0, -1, 2], [2]]");
         assertThat(leader.listeners().refusedMessages()).isOne();
-        assertThat(output).contains("while its term was ending").doesNotContain("tries each one alone");
+        assertThat(output).contains("while its term was ending").doesNotContain("retries them in smaller batches");
     }
 
     @Test
@@ -252,24 +210,20 @@ class BatchesTest {
 
     @Test
     void withTheStarterTurnedOffItRunsAndItsStopWaitsForTheCall() {
-        new ApplicationContextRunner()
-                .withConfiguration(StarterAutoConfigurations.all())
-                .withPropertyValues("lease.enabled=false")
-                .withBean(PubSubListenerContainer.class, () -> container(3))
-                .run(context -> {
-                    block();
-                    send(0, 1, 2, 3);
-                    proceedToNextBlock();
-                    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+        withStarterOff(3).run(context -> {
+            block();
+            send(0, 1, 2, 3);
+            proceedToNextBlock();
+            CompletableFuture<Boolean> stopped = new CompletableFuture<>();
 
-                    context.getBean(PubSubListenerContainer.class).stop(() -> stopped.complete(true));
-                    assertReplies("ack", "", "", "", "nack");
-                    assertThat(stopped).isNotDone();
-                    proceed.release();
+            context.getBean(PubSubListenerContainer.class).stop(() -> stopped.complete(true));
+            assertReplies("ack", "", "", "", "nack");
+            assertThat(stopped).isNotDone();
+            proceed.release();
 
-                    stopped.join();
-                    assertReplies("ack", "ack", "ack", "ack", "nack");
-                });
+            stopped.join();
+            assertReplies("ack", "ack", "ack", "ack", "nack");
+        });
     }
 
     @ParameterizedTest
@@ -290,85 +244,5 @@ class BatchesTest {
         assertCounts(2001, 0);
         assertThat(calls).allMatch(call -> call.size() <= maxSize);
         assertThat(calls.stream().flatMap(List::stream)).hasSize(2001).doesNotHaveDuplicates();
-    }
-
-    private PubSubListenerContainer container(int maxSize) {
-        return PubSubListenerContainer.forBatches(pubSub.template, "orders", Integer.class, maxSize, this::handle);
-    }
-
-    private void handle(List<Integer> numbers) {
-        calls.add(List.copyOf(numbers));
-        duringCall.accept(numbers);
-        if (numbers.contains(0)) {
-            proceed.acquireUninterruptibly();
-        }
-        if (numbers.stream().anyMatch(number -> number < 0)) {
-            throw new IllegalArgumentException("The order is invalid");
-        }
-    }
-
-    private void startBlocked() {
-        startBlocked(container(3));
-    }
-
-    private void startBlocked(PubSubListenerContainer container) {
-        pubSub.stopOnlyAfterReplies();
-        leader = Replica.start(MemoryStores.lease(), context -> {
-            clock.applyTo(context);
-            context.registerBean(StateStore.class, MemoryStores::state);
-            context.registerBean(ObservationRegistry.class, () -> observations);
-            context.registerBean("listener", PubSubListenerContainer.class, () -> container);
-        });
-        await().until(() -> leader.listeners().stage() == ListenersStatus.Stage.STARTED);
-        block();
-    }
-
-    /** The clock stands still, so this also shows that a lone message isn't delayed. */
-    private void block() {
-        send(0);
-        await().until(proceed::hasQueuedThreads);
-    }
-
-    private void proceedToNextBlock() {
-        int before = calls.size();
-        proceed.release();
-        await().until(() -> calls.size() > before && proceed.hasQueuedThreads());
-    }
-
-    private CompletableFuture<Void> begin(Stop kind) {
-        Runnable action = switch (kind) {
-            case HAND_OVER -> leader.lease()::stepDown;
-            case PAUSE -> () -> leader.context().getBean(LeaderLifecycle.class).pause("listener");
-            case SHUTDOWN -> leader::close;
-        };
-        CompletableFuture<Void> stop = CompletableFuture.runAsync(action, Workers.SHARED);
-        await().until(() -> pubSub.open().isEmpty());
-        return stop;
-    }
-
-    private void send(Object... messages) {
-        deliver(1, messages);
-    }
-
-    private void redeliver(Object... messages) {
-        deliver(2, messages);
-    }
-
-    private void deliver(int attempt, Object[] messages) {
-        Map<String, String> attributes = Map.of("googclient_deliveryattempt", Integer.toString(attempt));
-        for (Object message : messages) {
-            replies.add(pubSub.deliver("orders", "id-" + replies.size(), message.toString(), attributes));
-        }
-    }
-
-    private void assertReplies(String... expected) {
-        await().untilAsserted(() ->
-                assertThat(replies).map(each -> String.join(",", each)).containsExactly(expected));
-    }
-
-    private void assertCounts(long handled, long failed) {
-        MessageMeters meters = MessageMeters.of(leader.context());
-        await().untilAsserted(() ->
-                assertThat(List.of(meters.handled(), meters.failed())).containsExactly(handled, failed));
     }
 }

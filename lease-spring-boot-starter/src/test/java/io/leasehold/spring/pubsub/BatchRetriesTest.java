@@ -1,0 +1,140 @@
+package io.leasehold.spring.pubsub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** The calls that bad messages cost a container for batches of 100. */
+@NullMarked
+@ExtendWith(OutputCaptureExtension.class)
+class BatchRetriesTest extends BatchFixture {
+    @Test
+    void retriesGrowAndStartOverAfterEachFailure(CapturedOutput output) {
+        startBlocked(container(100));
+        sendRange(1, 5);
+        send(-6);
+        sendRange(7, 150);
+        proceed.release();
+
+        assertCounts(150, 1);
+        assertThat(calls.subList(2, 8)).hasToString("[[1], [2], [3, 4], [5, -6, 7, 8], [5], [-6]]");
+        assertThat(sizesFrom(8)).containsExactly(1, 1, 2, 4, 8, 16, 32, 30, 50);
+        assertThat(output).contains("a batch of 100 messages, so it retries them in smaller batches");
+    }
+
+    @Test
+    void anOutageCostsOneRetryForEachMessage() {
+        startBlocked(container(100));
+        sendRange(-100, -1);
+        proceed.release();
+
+        assertCounts(1, 100);
+        assertThat(sizesFrom(2)).isEqualTo(Collections.nCopies(100, 1));
+    }
+
+    @Test
+    void aKnownBadMessageGetsItsOwnCallInItsPlace() {
+        startBlocked(container(100));
+        failAndBlockAgain(-1, -2);
+        send(3, 4);
+        deliverAgain(1, -1);
+        deliverAgain(2, -2);
+        send(5, 6);
+        proceed.release();
+
+        assertCounts(7, 4);
+        assertThat(calls).hasToString("[[3, 4], [-1], [-2], [5, 6]]");
+    }
+
+    @Test
+    void aKnownBadMessageThatSucceedsIsAcknowledged() {
+        startBlocked(container(100));
+        failAndBlockAgain(-1);
+        deliverAgain(1, 1);
+        send(2, 3);
+        proceed.release();
+
+        assertReplies("ack", "nack", "ack", "ack", "ack", "ack", "ack");
+        assertThat(calls).hasToString("[[1], [2, 3]]");
+    }
+
+    @Test
+    void theVictimsOfAnOutageShareABatchAgain() {
+        startBlocked(container(100));
+        failAndBlockAgain(-1, -2, -3, -4, -5);
+        IntStream.rangeClosed(1, 5).forEach(number -> deliverAgain(number, number));
+        proceed.release();
+
+        assertCounts(8, 5);
+        assertThat(calls).hasToString("[[1, 2, 3, 4, 5]]");
+    }
+
+    @Test
+    void theRetriesGrowAgainBehindABurstOfBadMessages() {
+        startBlocked(container(100));
+        sendRange(-50, -1);
+        sendRange(1, 50);
+        proceed.release();
+
+        assertCounts(51, 50);
+        assertThat(sizesFrom(52)).containsExactly(1, 1, 2, 4, 8, 16, 18);
+        assertThat(replies.subList(1, 51)).containsOnly(List.of("nack"));
+    }
+
+    @Test
+    void aHandlerThatOnlyTakesListsOfOneHandlesEveryMessage() {
+        startBlocked(container(100));
+        duringCall = numbers -> assertThat(numbers).hasSize(1);
+        sendRange(1, 6);
+        proceed.release();
+
+        assertCounts(7, 0);
+        assertThat(calls).hasToString("[[0], [1, 2, 3, 4, 5, 6], [1], [2], [3, 4], [3], [4], [5, 6], [5], [6]]");
+    }
+
+    @Test
+    void withTheStarterTurnedOffRetriesGrowButNoMessageIsRemembered() {
+        withStarterOff(100).run(context -> {
+            block();
+            failAndBlockAgain(-1);
+            deliverAgain(1, -1);
+            sendRange(2, 5);
+            proceed.release();
+
+            assertReplies("ack", "nack", "ack", "ack", "nack", "ack", "ack", "ack", "ack");
+            assertThat(calls).hasToString("[[-1, 2, 3, 4, 5], [-1], [2], [3], [4, 5]]");
+        });
+    }
+
+    /** Lets the messages fail and another one succeed, and forgets those calls. */
+    private void failAndBlockAgain(Object... bad) {
+        send(bad);
+        send(99);
+        proceed.release();
+        await().until(() -> replies.stream().noneMatch(List::isEmpty));
+        block();
+        calls.clear();
+    }
+
+    /** Uses the id of an earlier delivery. A positive number stands for a message that the handler now accepts. */
+    private void deliverAgain(int delivery, int number) {
+        replies.add(pubSub.deliver("orders", "id-" + delivery, Integer.toString(number), Map.of()));
+    }
+
+    private void sendRange(int first, int last) {
+        IntStream.rangeClosed(first, last).forEach(this::send);
+    }
+
+    private List<Integer> sizesFrom(int call) {
+        return calls.stream().skip(call).map(List::size).toList();
+    }
+}

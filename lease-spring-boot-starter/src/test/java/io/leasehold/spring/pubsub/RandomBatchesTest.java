@@ -1,0 +1,176 @@
+package io.leasehold.spring.pubsub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Checks the promises of batches in random histories with bad messages, outages, redeliveries and stops. The handler causes all
+ * events during its calls, so the seed determines the history. A payload is the index of its delivery.
+ */
+@NullMarked
+@Tag("search")
+class RandomBatchesTest extends BatchFixture {
+    private static final int CALLS = 200;
+
+    private record Message(String id, boolean readable, int failingAttempts) {}
+
+    private static final class Delivery {
+        final Message message;
+        final int attempt;
+        List<String> replies = List.of();
+        boolean stored;
+        boolean failedAlone;
+        boolean stopped;
+        boolean redelivered;
+
+        Delivery(Message message, int attempt) {
+            this.message = message;
+            this.attempt = attempt;
+        }
+
+        boolean awaitsCall() {
+            return message.readable() && replies.isEmpty() && !failedAlone && !stored;
+        }
+    }
+
+    private final Random random = new Random();
+    private final List<Delivery> deliveries = new ArrayList<>();
+    private final List<AssertionError> violations = new CopyOnWriteArrayList<>();
+    private final AtomicInteger running = new AtomicInteger();
+    private final CompletableFuture<CompletableFuture<Void>> lastStop = new CompletableFuture<>();
+    private int maxSize;
+    private int percentBad;
+    private int outageUntilCall;
+
+    static IntStream seeds() {
+        return IntStream.range(0, 40);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void callsKeepTheOrderAndOnlyALoneFailureOrAStopNacks(int seed) throws Exception {
+        random.setSeed(seed);
+        maxSize = 2 + random.nextInt(39);
+        percentBad = 1 + random.nextInt(15);
+        start(PubSubListenerContainer.forBatches(pubSub.template, "orders", Integer.class, maxSize, this::call));
+
+        deliverGoodMessage();
+        lastStop.thenCompose(stop -> stop).get(1, TimeUnit.MINUTES);
+
+        await().until(() -> deliveries.stream().noneMatch(each -> each.replies.isEmpty()));
+        assertThat(violations).isEmpty();
+        assertEachReplyIsJustified();
+        assertThat(deliveries).anyMatch(each -> each.stored && each.attempt > 1).anyMatch(each -> each.failedAlone);
+    }
+
+    private synchronized void assertEachReplyIsJustified() {
+        for (Delivery each : deliveries) {
+            assertThat(each.replies).as(each.message.id()).containsExactly(each.stored ? "ack" : "nack");
+            assertThat(each.stored || each.failedAlone || each.stopped || !each.message.readable())
+                    .as("%s was nacked for a reason", each.message.id())
+                    .isTrue();
+        }
+    }
+
+    /** The container would treat a failed assertion as a bad message. */
+    private void call(List<Integer> indexes) {
+        try {
+            assertThat(running.incrementAndGet()).as("running calls").isOne();
+            checkAndHandle(indexes);
+        } catch (AssertionError violation) {
+            violations.add(violation);
+            lastStop.completeExceptionally(violation);
+        } finally {
+            running.decrementAndGet();
+        }
+    }
+
+    private synchronized void checkAndHandle(List<Integer> indexes) {
+        // A list of one is retried if it shared its batch with unreadable messages.
+        if (!calls.isEmpty() && calls.get(calls.size() - 1).equals(indexes)) {
+            deliveries.get(indexes.get(0)).failedAlone = false;
+        }
+        calls.add(indexes);
+        List<Delivery> batch = indexes.stream().map(deliveries::get).toList();
+        assertThat(batch).hasSizeBetween(1, maxSize);
+        assertThat(batch).as("the oldest deliveries").isEqualTo(pending().subList(0, batch.size()));
+
+        if (calls.size() < CALLS) {
+            causeEvents(batch);
+        } else if (calls.size() == CALLS) {
+            pending().forEach(each -> each.stopped = true);
+            List<Stop> kinds = List.of(Stop.values());
+            lastStop.complete(begin(kinds.get(random.nextInt(kinds.size()))));
+        }
+
+        if (calls.size() < outageUntilCall
+                || batch.stream().anyMatch(each -> each.attempt <= each.message.failingAttempts())) {
+            batch.get(0).failedAlone = batch.size() == 1;
+            throw new IllegalStateException("The database refuses the batch");
+        }
+        batch.forEach(each -> each.stored = true);
+    }
+
+    private void causeEvents(List<Delivery> batch) {
+        if (chance(2)) {
+            outageUntilCall = calls.size() + random.nextInt(15);
+        }
+        if (chance(2)) {
+            pending().forEach(each -> each.stopped = !batch.contains(each));
+            PubSubListenerContainer container = leader.context().getBean(PubSubListenerContainer.class);
+            container.stop();
+            container.start();
+        }
+        for (Delivery each : List.copyOf(deliveries)) {
+            if (each.replies.contains("nack") && !each.redelivered && each.attempt < 5 && chance(20)) {
+                each.redelivered = true;
+                deliver(each.message, each.attempt + 1);
+            }
+        }
+        for (int count = chance(10) ? random.nextInt(2 * maxSize) : 0; count > 0; count--) {
+            deliverNewMessage(!chance(2), chance(percentBad) ? 1 + random.nextInt(5) : 0);
+        }
+        // Ensures that there is another call.
+        if (pending().equals(batch)) {
+            deliverGoodMessage();
+        }
+    }
+
+    private List<Delivery> pending() {
+        return deliveries.stream().filter(Delivery::awaitsCall).toList();
+    }
+
+    private synchronized void deliverGoodMessage() {
+        deliverNewMessage(true, 0);
+    }
+
+    private void deliverNewMessage(boolean readable, int failingAttempts) {
+        deliver(new Message("id-" + deliveries.size(), readable, failingAttempts), 1);
+    }
+
+    private void deliver(Message message, int attempt) {
+        String data = message.readable() ? Integer.toString(deliveries.size()) : "{";
+        Delivery delivery = new Delivery(message, attempt);
+        deliveries.add(delivery);
+        delivery.replies = pubSub.deliver(
+                "orders", message.id(), data, Map.of("googclient_deliveryattempt", Integer.toString(attempt)));
+    }
+
+    private boolean chance(int percent) {
+        return random.nextInt(100) < percent;
+    }
+}
