@@ -132,7 +132,10 @@ class PubSubGiveBackTest {
             server.publish(10);
             await().until(() -> leader.work().stored.size() == 10);
 
-            assertThat(output).containsOnlyOnce(PREFETCH + " is 1000").doesNotContain("confidential");
+            assertThat(output)
+                    .containsOnlyOnce(PREFETCH + " is 1000")
+                    .contains("max-outstanding-request-bytes=104857600")
+                    .doesNotContain("confidential");
         }
     }
 

@@ -3,6 +3,8 @@ package io.leasehold.spring.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.api.gax.batching.FlowControlSettings;
+import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.spring.pubsub.PubSubListenerContainer;
 import io.leasehold.spring.support.PubSubClient;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +82,36 @@ class PubSubRecipesTest {
 
             assertThat(orders).containsExactly(new Order(1, "tea"), new Order(1, "tea"));
         });
+    }
+
+    @Test
+    void theRecipeForThePrefetchLimitKeepsGooglesLimitInBytes(@TempDir Path directory) {
+        Long bytes = Subscriber.Builder.getDefaultFlowControlSettings().getMaxOutstandingRequestBytes();
+
+        assertLimits(directory, prefetchRecipe(), 500L, bytes);
+    }
+
+    @Test
+    void oneLimitAloneRemovesTheOther(@TempDir Path directory) {
+        assertLimits(directory, prefetchRecipe().replaceAll(".*request-bytes.*", ""), 500L, null);
+        assertLimits(directory, prefetchRecipe().replaceAll(".*element-count.*", ""), null, 104_857_600L);
+    }
+
+    private static String prefetchRecipe() {
+        return Manual.page("pubsub.md").code("yaml", "flow-control");
+    }
+
+    private void assertLimits(Path directory, String yaml, @Nullable Long messages, @Nullable Long bytes) {
+        Applications.configured(application(directory, Reading.class, orders::add), yaml)
+                .run(context -> {
+                    FlowControlSettings limits = context.getBean(PubSubTemplate.class)
+                            .getSubscriberFactory()
+                            .createSubscriber("orders", (message, reply) -> {})
+                            .getFlowControlSettings();
+
+                    assertThat(limits.getMaxOutstandingElementCount()).isEqualTo(messages);
+                    assertThat(limits.getMaxOutstandingRequestBytes()).isEqualTo(bytes);
+                });
     }
 
     private ApplicationContextRunner application(Path directory, Class<?> recipe, OrderStore store) {

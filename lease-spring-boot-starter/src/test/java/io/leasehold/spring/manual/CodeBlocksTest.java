@@ -89,8 +89,13 @@ class CodeBlocksTest {
         assertThat(isTested("import a.B;\nint one = 1;", List.of(example))).isFalse();
     }
 
+    /** {@code PubSubRecipesTest} checks the block for the prefetch limit with Google's client. */
     static Stream<Block> configurations() {
-        return blocks("yaml").filter(block -> !isManifest(block) && !isForTheEmulator(block));
+        String prefetch = Manual.page("pubsub.md").code("yaml", "flow-control");
+        return blocks("yaml")
+                .filter(block -> !isManifest(block)
+                        && !isForTheEmulator(block)
+                        && !block.code().equals(prefetch));
     }
 
     static Stream<Block> emulatorSettings() {

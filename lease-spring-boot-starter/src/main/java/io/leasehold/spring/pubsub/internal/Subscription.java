@@ -121,9 +121,10 @@ public final class Subscription {
             String limit = prefetch() == Long.MAX_VALUE ? "unlimited" : Long.toString(prefetch());
             LOG.warn(
                     "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
-                            + " hand-over or a pause can't finish within {} s lose a delivery attempt, and can be dead-lettered"
-                            + " unhandled. Lower that property to what the listener handles in a few seconds, divided by"
-                            + " parallel-pull-count. If the subscription has its own limit, lower that one",
+                            + " hand-over or a pause can't finish within {} s can be dead-lettered unhandled. Lower that limit,"
+                            + " or the subscription's own, to what the listener handles in a few seconds, divided by"
+                            + " parallel-pull-count. That removes the default limit of 100 MB, so also set"
+                            + " max-outstanding-request-bytes=104857600 if it is unset",
                     listener,
                     PREFETCH,
                     subscriber == null ? "unknown" : limit,
