@@ -33,6 +33,9 @@ import org.springframework.util.function.ThrowingFunction;
  * instance doesn't lead. The handler's transactions are fenced if the lease's state is in their database. A hand-over
  * waits for the running messages, and leaves the prefetched ones to the next leader.
  *
+ * <p><b>The handler's result is ignored.</b> A reference to a reactive method, such as a repository's {@code save}, acknowledges every
+ * message and stores none. Block on the result, as in {@code order -> repository.save(order).block()}.
+ *
  * <p>While the handler fails for different messages and succeeds for none, the container delays its nacks. If that lasts for a ttl
  * and at least five messages have failed, it counts as failed, and the leader offers the lease to the other instances.
  *
@@ -108,7 +111,9 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
 
     /**
      * Creates a container whose handler takes several payloads, so that they can share a transaction. One call runs at a time. It
-     * gets the waiting messages in the order of their arrival, and the container never waits for a batch to fill.
+     * gets the waiting messages in the order of their arrival, and the container never waits for a batch to fill. A call that
+     * hangs holds up all other messages, so set timeouts. The handler's result is ignored, so block on a reactive one, as in
+     * {@code orders -> repository.saveAll(orders).blockLast()}.
      *
      * <p>An unreadable message is nacked alone. If the handler fails, it gets the messages of that batch again in lists of 1, 1, 2, 4
      * and so on, starting over after each failure. <b>It must therefore be transactional or idempotent.</b> A failure nacks a message
