@@ -14,8 +14,8 @@ import org.springframework.util.function.ThrowingConsumer;
 /**
  * A listener whose handler takes a list. Thread-safe.
  *
- * <p>The superclass's rules for failures apply once a message fails alone. Each retry reads its messages again, because the handler
- * may have changed the payloads, as JPA does when it assigns an id.
+ * <p>Unreadable messages and those of a failed batch are tried alone, under the superclass's rules for failures. Each is then
+ * read again, because the handler may have changed the payload, as JPA does when it assigns an id.
  */
 final class BatchListener<T> extends PubSubListener implements BatchQueue.Listener {
     private final Payloads<T> payloads;

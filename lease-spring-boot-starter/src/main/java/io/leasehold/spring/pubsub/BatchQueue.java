@@ -7,19 +7,19 @@ import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.Future;
 
 /**
  * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
  * the client's prefetch limit. Thread-safe.
  *
- * <p>A failed call returns its messages to the front. A retry takes as many of them as have succeeded since the last failure, and at
- * least one: 1, 1, 2, 4 and so on. An outage thus costs one retry for each message, whereas halving the batch would cost two.
+ * <p>The messages of a failed batch are retried one by one. Larger retries could fail again, and each failure can cost a timeout.
+ * That would use up the time in which a stop handles redelivered messages.
  *
  * <p>The calls run on a worker. On a thread of Google's client, a call would hold up the later messages of its ordering key, and
  * other subscriptions.
@@ -32,8 +32,8 @@ final class BatchQueue {
         /** True if the message would probably fail a batch, so that it needs a call of its own. Doesn't block. */
         boolean isKnownBad(BasicAcknowledgeablePubsubMessage delivery);
 
-        /** Handles the message, and replies to it. Returns true if it has acknowledged the message. */
-        boolean handleAlone(BasicAcknowledgeablePubsubMessage delivery);
+        /** Handles the message, and replies to it. */
+        void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
 
         /** Returns the messages that it hasn't acknowledged. */
         List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch);
@@ -44,10 +44,9 @@ final class BatchQueue {
     private final LeaseRuntime runtime;
     private final Map<Object, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
 
-    /** The messages that the last batch has left. They are retried before the next batch. */
-    private final Deque<BasicAcknowledgeablePubsubMessage> retries = new ArrayDeque<>();
+    /** The messages that the last batch has left. Each is tried alone before the next batch. */
+    private final Queue<BasicAcknowledgeablePubsubMessage> singles = new ArrayDeque<>();
 
-    private long succeededSinceFailure;
     private boolean hasWorker;
 
     BatchQueue(int maxSize, Listener listener, LeaseRuntime runtime) {
@@ -80,7 +79,7 @@ final class BatchQueue {
 
     /** Nacks the messages that a stop won't handle, so that a hanging call can't keep them from the next leader. */
     synchronized void nackUnaccepted() {
-        retries.removeIf(this::nackUnlessAccepted);
+        singles.removeIf(this::nackUnlessAccepted);
         waiting.values().removeIf(this::nackUnlessAccepted);
     }
 
@@ -90,31 +89,24 @@ final class BatchQueue {
         // As in a thread pool, an interrupt of one call must not fail the next.
         Thread.interrupted();
         if (batch.size() == 1) {
-            count(1, listener.handleAlone(batch.get(0)));
+            listener.handleAlone(batch.get(0));
         } else if (!batch.isEmpty()) {
             List<BasicAcknowledgeablePubsubMessage> remaining = batch;
             try {
                 remaining = listener.handleTogether(batch);
             } finally {
-                returnToFront(remaining);
-                count(batch.size(), remaining.isEmpty());
+                addSingles(remaining);
             }
         }
         return !batch.isEmpty();
     }
 
-    private synchronized void count(int messages, boolean succeeded) {
-        succeededSinceFailure = succeeded ? succeededSinceFailure + messages : 0;
-    }
-
-    private synchronized void returnToFront(List<BasicAcknowledgeablePubsubMessage> remaining) {
-        for (int i = remaining.size() - 1; i >= 0; i--) {
-            retries.addFirst(remaining.get(i));
-        }
+    private synchronized void addSingles(List<BasicAcknowledgeablePubsubMessage> remaining) {
+        singles.addAll(remaining);
     }
 
     private synchronized List<BasicAcknowledgeablePubsubMessage> takeNext() {
-        List<BasicAcknowledgeablePubsubMessage> next = take(retries, Math.max(1, succeededSinceFailure));
+        List<BasicAcknowledgeablePubsubMessage> next = take(singles, 1);
         if (next.isEmpty()) {
             next = take(waiting.values(), maxSize);
         }
@@ -123,8 +115,8 @@ final class BatchQueue {
     }
 
     private List<BasicAcknowledgeablePubsubMessage> take(
-            Collection<BasicAcknowledgeablePubsubMessage> from, long limit) {
-        List<BasicAcknowledgeablePubsubMessage> taken = new ArrayList<>();
+            Collection<BasicAcknowledgeablePubsubMessage> from, int limit) {
+        List<BasicAcknowledgeablePubsubMessage> taken = new ArrayList<>(Math.min(limit, from.size()));
         Iterator<BasicAcknowledgeablePubsubMessage> queued = from.iterator();
         while (taken.size() < limit && queued.hasNext()) {
             BasicAcknowledgeablePubsubMessage delivery = queued.next();

@@ -43,9 +43,9 @@ final class FailureLog {
         }
     }
 
-    /** If the retries succeed, only this entry shows why the listener is slow. */
+    /** If each message then succeeds alone, only this entry shows why the listener is slow. */
     void addBatch(String firstId, int size, Throwable failure) {
-        String text = "Listener {} failed to handle a batch of {} messages, so it retries them in smaller batches";
+        String text = "Listener {} failed to handle a batch of {} messages, so it tries each one alone";
         if (shouldWarn(firstId, "batches with " + Causes.rootType(failure))) {
             LOG.warn(text, listener, size, failure);
         } else {

@@ -203,7 +203,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return current != null && current.isKnownBad(delivery.getPubsubMessage().getMessageId());
     }
 
-    public final boolean handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
+    public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
@@ -216,7 +216,6 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
                 Future<Void> unused = reply == Reply.ACK ? delivery.ack() : delivery.nack();
             }
         }
-        return reply == Reply.ACK;
     }
 
     private boolean backsOff() {

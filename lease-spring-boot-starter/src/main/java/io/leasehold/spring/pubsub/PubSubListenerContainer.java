@@ -115,9 +115,9 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      * hangs holds up all other messages, so set timeouts. The handler's result is ignored, so block on a reactive one, as in
      * {@code orders -> repository.saveAll(orders).blockLast()}.
      *
-     * <p>An unreadable message is nacked alone. If the handler fails, it gets the messages of that batch again in lists of 1, 1, 2, 4
-     * and so on, starting over after each failure. <b>It must therefore be transactional or idempotent.</b> A failure nacks a message
-     * only if that message was alone in its list. If the leader remembers a message as bad, each redelivery gets a call of its own.
+     * <p>An unreadable message is nacked alone. If the handler fails, it gets each message of that batch again in a list of one.
+     * <b>It must therefore be transactional or idempotent.</b> Once the leader remembers a message as bad, each redelivery of that
+     * message gets a call of its own.
      *
      * @param <T> the type of the payload
      * @param template connects to Pub/Sub

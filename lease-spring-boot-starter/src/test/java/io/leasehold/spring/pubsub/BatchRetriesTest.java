@@ -3,32 +3,36 @@ package io.leasehold.spring.pubsub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** The calls that bad messages cost a container for batches of 100. */
 @NullMarked
-@ExtendWith(OutputCaptureExtension.class)
 class BatchRetriesTest extends BatchFixture {
+    /** Each failed call can cost a timeout. Retries of 1, 1, 2, 4 and so on would fail seven times for the 64th message. */
     @Test
-    void retriesGrowAndStartOverAfterEachFailure(CapturedOutput output) {
+    void aMessageThatFailsSlowlyLeavesAStopTimeForTheOthers() {
         startBlocked(container(100));
-        sendRange(1, 5);
-        send(-6);
-        sendRange(7, 150);
-        proceed.release();
+        duringCall = numbers -> {
+            if (numbers.contains(-64)) {
+                clock.advance(Duration.ofSeconds(5));
+            }
+        };
+        IntStream.rangeClosed(1, 100).forEach(number -> redeliver(number == 64 ? -64 : number));
 
-        assertCounts(150, 1);
-        assertThat(calls.subList(2, 8)).hasToString("[[1], [2], [3, 4], [5, -6, 7, 8], [5], [-6]]");
-        assertThat(sizesFrom(8)).containsExactly(1, 1, 2, 4, 8, 16, 32, 30, 50);
-        assertThat(output).contains("a batch of 100 messages, so it retries them in smaller batches");
+        CompletableFuture<Void> stop = begin(Stop.SHUTDOWN);
+        proceed.release();
+        stop.join();
+
+        await().until(() -> replies.stream().noneMatch(List::isEmpty));
+        assertThat(replies).containsOnlyOnce(List.of("nack"));
+        assertThat(calls).filteredOn(call -> call.contains(-64)).hasSize(2);
     }
 
     @Test
@@ -79,14 +83,14 @@ class BatchRetriesTest extends BatchFixture {
     }
 
     @Test
-    void theRetriesGrowAgainBehindABurstOfBadMessages() {
+    void aBurstOfBadMessagesCostsTheOthersNoAttempt() {
         startBlocked(container(100));
         sendRange(-50, -1);
-        sendRange(1, 50);
+        sendRange(1, 150);
         proceed.release();
 
-        assertCounts(51, 50);
-        assertThat(sizesFrom(52)).containsExactly(1, 1, 2, 4, 8, 16, 18);
+        assertCounts(151, 50);
+        assertThat(sizesFrom(102)).containsExactly(100);
         assertThat(replies.subList(1, 51)).containsOnly(List.of("nack"));
     }
 
@@ -98,11 +102,11 @@ class BatchRetriesTest extends BatchFixture {
         proceed.release();
 
         assertCounts(7, 0);
-        assertThat(calls).hasToString("[[0], [1, 2, 3, 4, 5, 6], [1], [2], [3, 4], [3], [4], [5, 6], [5], [6]]");
+        assertThat(calls).hasToString("[[0], [1, 2, 3, 4, 5, 6], [1], [2], [3], [4], [5], [6]]");
     }
 
     @Test
-    void withTheStarterTurnedOffRetriesGrowButNoMessageIsRemembered() {
+    void withTheStarterTurnedOffNoMessageIsRemembered() {
         withStarterOff(100).run(context -> {
             block();
             failAndBlockAgain(-1);
@@ -111,7 +115,7 @@ class BatchRetriesTest extends BatchFixture {
             proceed.release();
 
             assertReplies("ack", "nack", "ack", "ack", "nack", "ack", "ack", "ack", "ack");
-            assertThat(calls).hasToString("[[-1, 2, 3, 4, 5], [-1], [2], [3], [4, 5]]");
+            assertThat(calls).hasToString("[[-1, 2, 3, 4, 5], [-1], [2], [3], [4], [5]]");
         });
     }
 

@@ -174,7 +174,7 @@ class BatchesTest extends BatchFixture {
         assertReplies("ack", "nack", "nack", "ack");
         assertThat(calls).hasToString("[[0], [0, -1, 2], [2]]");
         assertThat(leader.listeners().refusedMessages()).isOne();
-        assertThat(output).contains("while its term was ending").doesNotContain("retries them in smaller batches");
+        assertThat(output).contains("while its term was ending").doesNotContain("tries each one alone");
     }
 
     @Test

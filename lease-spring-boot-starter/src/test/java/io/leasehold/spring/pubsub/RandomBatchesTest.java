@@ -74,6 +74,9 @@ class RandomBatchesTest extends BatchFixture {
         await().until(() -> deliveries.stream().noneMatch(each -> each.replies.isEmpty()));
         assertThat(violations).isEmpty();
         assertEachReplyIsJustified();
+        assertThat(calls.stream().filter(call -> call.size() > 1).flatMap(List::stream))
+                .as("deliveries that have shared a call")
+                .doesNotHaveDuplicates();
         assertThat(deliveries).anyMatch(each -> each.stored && each.attempt > 1).anyMatch(each -> each.failedAlone);
     }
 
