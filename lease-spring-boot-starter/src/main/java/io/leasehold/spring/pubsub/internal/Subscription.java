@@ -123,7 +123,7 @@ public final class Subscription {
                     "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
                             + " hand-over or a pause can't finish within {} s can be dead-lettered unhandled. Lower that limit,"
                             + " or the subscription's own, to what the listener handles in a few seconds, divided by"
-                            + " parallel-pull-count. That removes the default limit of 100 MB, so also set"
+                            + " parallel-pull-count. Setting the count removes the default limit of 100 MB, so also set"
                             + " max-outstanding-request-bytes=104857600 if it is unset",
                     listener,
                     PREFETCH,
