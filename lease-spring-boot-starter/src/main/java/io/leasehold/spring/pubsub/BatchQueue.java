@@ -29,8 +29,8 @@ final class BatchQueue {
         /** False if the message is to be nacked because of a stop. Doesn't block. */
         boolean accepts(BasicAcknowledgeablePubsubMessage delivery);
 
-        /** True if the message would probably fail a batch, so that it needs a call of its own. Doesn't block. */
-        boolean isKnownBad(BasicAcknowledgeablePubsubMessage delivery);
+        /** True if the message is to be kept out of batches, because it would probably fail them. Doesn't block. */
+        boolean needsOwnCall(BasicAcknowledgeablePubsubMessage delivery);
 
         /** Handles the message, and replies to it. */
         void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
@@ -120,7 +120,7 @@ final class BatchQueue {
         Iterator<BasicAcknowledgeablePubsubMessage> queued = from.iterator();
         while (taken.size() < limit && queued.hasNext()) {
             BasicAcknowledgeablePubsubMessage delivery = queued.next();
-            boolean needsOwnCall = listener.isKnownBad(delivery);
+            boolean needsOwnCall = listener.needsOwnCall(delivery);
             if (needsOwnCall && !taken.isEmpty()) {
                 break;
             }

@@ -198,9 +198,14 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return subscribed || (draining && !backsOff() && subscription.handlesDuringStop(delivery.getPubsubMessage()));
     }
 
-    public final boolean isKnownBad(BasicAcknowledgeablePubsubMessage delivery) {
+    /**
+     * False under a dead-letter policy. There, separate calls would use up the attempts of a temporary failure sooner, and a stop
+     * could run out of time for messages that have recovered.
+     */
+    public final boolean needsOwnCall(BasicAcknowledgeablePubsubMessage delivery) {
+        PubsubMessage message = delivery.getPubsubMessage();
         HandlerBackOff current = backOff;
-        return current != null && current.isKnownBad(delivery.getPubsubMessage().getMessageId());
+        return current != null && current.isKnownBad(message.getMessageId()) && Subscription.attemptOf(message) == 0;
     }
 
     public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {

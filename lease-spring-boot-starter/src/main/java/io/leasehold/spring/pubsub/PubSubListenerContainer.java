@@ -117,7 +117,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      *
      * <p>An unreadable message is nacked alone. If the handler fails, it gets each message of that batch again in a list of one.
      * <b>It must therefore be transactional or idempotent.</b> Once the leader remembers a message as bad, each redelivery of that
-     * message gets a call of its own.
+     * message gets a call of its own, unless the subscription has a dead-letter topic.
      *
      * @param <T> the type of the payload
      * @param template connects to Pub/Sub

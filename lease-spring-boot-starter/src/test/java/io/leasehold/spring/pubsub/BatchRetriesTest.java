@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The calls that bad messages cost a container for batches of 100. */
 @NullMarked
@@ -69,6 +71,23 @@ class BatchRetriesTest extends BatchFixture {
 
         assertReplies("ack", "nack", "ack", "ack", "ack", "ack", "ack");
         assertThat(calls).hasToString("[[1], [2, 3]]");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void underADeadLetterPolicyKnownBadMessagesShareABatch(boolean duringStop) {
+        startBlocked(container(100));
+        failAndBlockAgain(-1, -2);
+        Map<String, String> lastAttempt = Map.of("googclient_deliveryattempt", "5");
+        replies.add(pubSub.deliver("orders", "id-1", "1", lastAttempt));
+        replies.add(pubSub.deliver("orders", "id-2", "2", lastAttempt));
+        if (duringStop) {
+            begin(Stop.HAND_OVER).join();
+        }
+        proceed.release();
+
+        assertReplies("ack", "nack", "nack", "ack", "ack", "ack", "ack");
+        assertThat(calls).hasToString("[[1, 2]]");
     }
 
     @Test

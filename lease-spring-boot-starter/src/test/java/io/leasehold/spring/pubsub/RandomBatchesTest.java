@@ -52,6 +52,7 @@ class RandomBatchesTest extends BatchFixture {
     private final List<AssertionError> violations = new CopyOnWriteArrayList<>();
     private final AtomicInteger running = new AtomicInteger();
     private final CompletableFuture<CompletableFuture<Void>> lastStop = new CompletableFuture<>();
+    private boolean hasDeadLetterPolicy;
     private int maxSize;
     private int percentBad;
     private int outageUntilCall;
@@ -64,6 +65,7 @@ class RandomBatchesTest extends BatchFixture {
     @MethodSource("seeds")
     void callsKeepTheOrderAndOnlyALoneFailureOrAStopNacks(int seed) throws Exception {
         random.setSeed(seed);
+        hasDeadLetterPolicy = seed % 2 == 0;
         maxSize = 2 + random.nextInt(39);
         percentBad = 1 + random.nextInt(15);
         start(PubSubListenerContainer.forBatches(pubSub.template, "orders", Integer.class, maxSize, this::call));
@@ -169,8 +171,9 @@ class RandomBatchesTest extends BatchFixture {
         String data = message.readable() ? Integer.toString(deliveries.size()) : "{";
         Delivery delivery = new Delivery(message, attempt);
         deliveries.add(delivery);
-        delivery.replies = pubSub.deliver(
-                "orders", message.id(), data, Map.of("googclient_deliveryattempt", Integer.toString(attempt)));
+        Map<String, String> attributes =
+                hasDeadLetterPolicy ? Map.of("googclient_deliveryattempt", Integer.toString(attempt)) : Map.of();
+        delivery.replies = pubSub.deliver("orders", message.id(), data, attributes);
     }
 
     private boolean chance(int percent) {
