@@ -29,8 +29,8 @@ final class BatchQueue {
         /** False if the message is to be nacked because of a stop. Doesn't block. */
         boolean accepts(BasicAcknowledgeablePubsubMessage delivery);
 
-        /** True if the message is to be kept out of batches, because it would probably fail them. Doesn't block. */
-        boolean needsOwnCall(BasicAcknowledgeablePubsubMessage delivery);
+        /** True if the message would probably fail a batch, and may be separated from the others. Doesn't block. */
+        boolean isSuspect(BasicAcknowledgeablePubsubMessage delivery);
 
         /** Handles the message, and replies to it. */
         void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
@@ -108,10 +108,26 @@ final class BatchQueue {
     private synchronized List<BasicAcknowledgeablePubsubMessage> takeNext() {
         List<BasicAcknowledgeablePubsubMessage> next = take(singles, 1);
         if (next.isEmpty()) {
-            next = take(waiting.values(), maxSize);
+            next = take(waiting.values(), nextBatchSize());
         }
         hasWorker = !next.isEmpty();
         return next;
+    }
+
+    /**
+     * Splits a batch before its first suspect and after its last one. The suspects stay together, because they may have recovered,
+     * and a call for each one would then hold up the other messages.
+     */
+    private int nextBatchSize() {
+        List<Boolean> suspects = waiting.values().stream()
+                .limit(maxSize)
+                .map(listener::isSuspect)
+                .toList();
+        int first = suspects.indexOf(true);
+        if (first < 0) {
+            return maxSize;
+        }
+        return first > 0 ? first : suspects.lastIndexOf(true) + 1;
     }
 
     private List<BasicAcknowledgeablePubsubMessage> take(
@@ -120,16 +136,9 @@ final class BatchQueue {
         Iterator<BasicAcknowledgeablePubsubMessage> queued = from.iterator();
         while (taken.size() < limit && queued.hasNext()) {
             BasicAcknowledgeablePubsubMessage delivery = queued.next();
-            boolean needsOwnCall = listener.needsOwnCall(delivery);
-            if (needsOwnCall && !taken.isEmpty()) {
-                break;
-            }
             queued.remove();
             if (!nackUnlessAccepted(delivery)) {
                 taken.add(delivery);
-                if (needsOwnCall) {
-                    break;
-                }
             }
         }
         return taken;

@@ -50,15 +50,60 @@ class BatchRetriesTest extends BatchFixture {
     @Test
     void aKnownBadMessageGetsItsOwnCallInItsPlace() {
         startBlocked(container(100));
-        failAndBlockAgain(-1, -2);
+        failAndBlockAgain(-1);
         send(3, 4);
         deliverAgain(1, -1);
-        deliverAgain(2, -2);
         send(5, 6);
         proceed.release();
 
-        assertCounts(7, 4);
-        assertThat(calls).hasToString("[[3, 4], [-1], [-2], [5, 6]]");
+        assertCounts(7, 2);
+        assertThat(calls).hasToString("[[3, 4], [-1], [5, 6]]");
+    }
+
+    @Test
+    void onlyTheMessagesBetweenKnownBadOnesAreRetried() {
+        startBlocked(container(100));
+        failAndBlockAgain(-1, -2);
+        send(3, 4);
+        deliverAgain(1, -1);
+        send(5);
+        deliverAgain(2, -2);
+        send(6, 7);
+        proceed.release();
+
+        assertCounts(8, 4);
+        assertThat(calls).hasToString("[[3, 4], [-1, 5, -2], [-1], [5], [-2], [6, 7]]");
+    }
+
+    /** With a call for each of them, new messages would wait for 400 calls. */
+    @Test
+    void messagesThatHaveRecoveredStillShareBatches() {
+        startBlocked(container(100));
+        failAndBlockAgain(IntStream.rangeClosed(1, 400)
+                .mapToObj(number -> number % 2 == 0 ? number : -number)
+                .toArray());
+        for (int number = 1; number < 400; number += 2) {
+            deliverAgain(number, number);
+            send(1000 + number);
+        }
+        proceed.release();
+
+        assertCounts(603, 200);
+        assertThat(sizesFrom(0)).containsExactly(99, 1, 99, 1, 99, 1, 99, 1);
+    }
+
+    /** Two rows can refer to each other through a deferred foreign key. */
+    @Test
+    void knownBadMessagesThatOnlySucceedTogetherShareACall() {
+        startBlocked(container(100));
+        failAndBlockAgain(-1, -2);
+        duringCall = numbers -> assertThat(numbers.contains(1)).isEqualTo(numbers.contains(2));
+        deliverAgain(1, 1);
+        send(3);
+        deliverAgain(2, 2);
+        proceed.release();
+
+        assertReplies("ack", "nack", "nack", "ack", "ack", "ack", "ack", "ack");
     }
 
     @Test
@@ -75,18 +120,17 @@ class BatchRetriesTest extends BatchFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void underADeadLetterPolicyKnownBadMessagesShareABatch(boolean duringStop) {
+    void underADeadLetterPolicyAKnownBadMessageSharesABatch(boolean duringStop) {
         startBlocked(container(100));
-        failAndBlockAgain(-1, -2);
-        Map<String, String> lastAttempt = Map.of("googclient_deliveryattempt", "5");
-        replies.add(pubSub.deliver("orders", "id-1", "1", lastAttempt));
-        replies.add(pubSub.deliver("orders", "id-2", "2", lastAttempt));
+        failAndBlockAgain(-1);
+        replies.add(pubSub.deliver("orders", "id-1", "1", Map.of("googclient_deliveryattempt", "5")));
+        redeliver(2);
         if (duringStop) {
             begin(Stop.HAND_OVER).join();
         }
         proceed.release();
 
-        assertReplies("ack", "nack", "nack", "ack", "ack", "ack", "ack");
+        assertReplies("ack", "nack", "ack", "ack", "ack", "ack");
         assertThat(calls).hasToString("[[1, 2]]");
     }
 
@@ -95,10 +139,11 @@ class BatchRetriesTest extends BatchFixture {
         startBlocked(container(100));
         failAndBlockAgain(-1, -2, -3, -4, -5);
         IntStream.rangeClosed(1, 5).forEach(number -> deliverAgain(number, number));
+        send(6);
         proceed.release();
 
-        assertCounts(8, 5);
-        assertThat(calls).hasToString("[[1, 2, 3, 4, 5]]");
+        assertCounts(9, 5);
+        assertThat(calls).hasToString("[[1, 2, 3, 4, 5, 6]]");
     }
 
     @Test
