@@ -18,8 +18,8 @@ import java.util.concurrent.Future;
  * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
  * the client's prefetch limit. Thread-safe.
  *
- * <p>The messages of a failed batch are retried one by one. Larger retries could fail again, and each failure can cost a timeout.
- * That would use up the time in which a stop handles redelivered messages.
+ * <p>The messages of a failed batch are retried one by one. Larger retries could fail again, and each failure can cost a timeout. A
+ * redelivered message joins a batch like any other, because it may have recovered, or may succeed only with another message.
  *
  * <p>The calls run on a worker. On a thread of Google's client, a call would hold up the later messages of its ordering key, and
  * other subscriptions.
@@ -28,9 +28,6 @@ final class BatchQueue {
     interface Listener {
         /** False if the message is to be nacked because of a stop. Doesn't block. */
         boolean accepts(BasicAcknowledgeablePubsubMessage delivery);
-
-        /** True if the message would probably fail a batch, and may be separated from the others. Doesn't block. */
-        boolean isSuspect(BasicAcknowledgeablePubsubMessage delivery);
 
         /** Handles the message, and replies to it. */
         void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
@@ -108,26 +105,10 @@ final class BatchQueue {
     private synchronized List<BasicAcknowledgeablePubsubMessage> takeNext() {
         List<BasicAcknowledgeablePubsubMessage> next = take(singles, 1);
         if (next.isEmpty()) {
-            next = take(waiting.values(), nextBatchSize());
+            next = take(waiting.values(), maxSize);
         }
         hasWorker = !next.isEmpty();
         return next;
-    }
-
-    /**
-     * Splits a batch before its first suspect and after its last one. The suspects stay together, because they may have recovered,
-     * and a call for each one would then hold up the other messages.
-     */
-    private int nextBatchSize() {
-        List<Boolean> suspects = waiting.values().stream()
-                .limit(maxSize)
-                .map(listener::isSuspect)
-                .toList();
-        int first = suspects.indexOf(true);
-        if (first < 0) {
-            return maxSize;
-        }
-        return first > 0 ? first : suspects.lastIndexOf(true) + 1;
     }
 
     private List<BasicAcknowledgeablePubsubMessage> take(

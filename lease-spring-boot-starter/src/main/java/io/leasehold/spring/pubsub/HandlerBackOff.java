@@ -50,7 +50,7 @@ final class HandlerBackOff {
     private final Set<String> failing = new HashSet<>();
 
     /** The ids of messages that have failed while others succeeded. Their failures say nothing about this instance. */
-    private final Set<String> bad = Collections.synchronizedSet(new LinkedHashSet<>());
+    private final Set<String> bad = new LinkedHashSet<>();
 
     private final List<BasicAcknowledgeablePubsubMessage> held = new ArrayList<>();
     private Future<?> alarm = CompletableFuture.completedFuture(null);
@@ -78,11 +78,6 @@ final class HandlerBackOff {
 
     synchronized boolean isActive() {
         return pauseNs > 0;
-    }
-
-    /** Doesn't take the back-off's lock, because the caller holds the lock of its queue. */
-    boolean isKnownBad(String id) {
-        return bad.contains(id);
     }
 
     /**

@@ -198,13 +198,6 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return subscribed || (draining && !backsOff() && subscription.handlesDuringStop(delivery.getPubsubMessage()));
     }
 
-    /** False under a dead-letter policy, because a separate call would use up the attempts of a temporary failure sooner. */
-    public final boolean isSuspect(BasicAcknowledgeablePubsubMessage delivery) {
-        PubsubMessage message = delivery.getPubsubMessage();
-        HandlerBackOff current = backOff;
-        return current != null && current.isKnownBad(message.getMessageId()) && Subscription.attemptOf(message) == 0;
-    }
-
     public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {

@@ -116,8 +116,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      * {@code orders -> repository.saveAll(orders).blockLast()}.
      *
      * <p>An unreadable message is nacked alone. If the handler fails, it gets each message of that batch again in a list of one.
-     * <b>It must therefore be transactional or idempotent.</b> The leader remembers the messages that have failed while others
-     * succeeded. Unless the subscription has a dead-letter topic, it splits a batch before the first of them and after the last.
+     * <b>It must therefore be transactional or idempotent.</b>
      *
      * @param <T> the type of the payload
      * @param template connects to Pub/Sub

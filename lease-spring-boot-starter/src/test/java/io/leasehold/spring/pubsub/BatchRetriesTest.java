@@ -47,32 +47,19 @@ class BatchRetriesTest extends BatchFixture {
         assertThat(sizesFrom(2)).isEqualTo(Collections.nCopies(100, 1));
     }
 
+    /** Two rows can refer to each other through a deferred foreign key. */
     @Test
-    void aKnownBadMessageGetsItsOwnCallInItsPlace() {
+    void aKnownBadMessageSharesACallWithTheNewMessageThatItNeeds() {
         startBlocked(container(100));
         failAndBlockAgain(-1);
-        send(3, 4);
-        deliverAgain(1, -1);
-        send(5, 6);
+        duringCall = numbers -> assertThat(numbers).contains(1, 2);
+        deliverAgain(1, 1);
+        send(2);
         proceed.release();
 
-        assertCounts(7, 2);
-        assertThat(calls).hasToString("[[3, 4], [-1], [5, 6]]");
-    }
-
-    @Test
-    void onlyTheMessagesBetweenKnownBadOnesAreRetried() {
-        startBlocked(container(100));
-        failAndBlockAgain(-1, -2);
-        send(3, 4);
-        deliverAgain(1, -1);
-        send(5);
-        deliverAgain(2, -2);
-        send(6, 7);
-        proceed.release();
-
-        assertCounts(8, 4);
-        assertThat(calls).hasToString("[[3, 4], [-1, 5, -2], [-1], [5], [-2], [6, 7]]");
+        await().until(() -> replies.stream().noneMatch(List::isEmpty));
+        assertThat(calls).hasToString("[[1, 2]]");
+        assertReplies("ack", "nack", "ack", "ack", "ack", "ack");
     }
 
     /** With a call for each of them, new messages would wait for 400 calls. */
@@ -89,10 +76,9 @@ class BatchRetriesTest extends BatchFixture {
         proceed.release();
 
         assertCounts(603, 200);
-        assertThat(sizesFrom(0)).containsExactly(99, 1, 99, 1, 99, 1, 99, 1);
+        assertThat(sizesFrom(0)).containsExactly(100, 100, 100, 100);
     }
 
-    /** Two rows can refer to each other through a deferred foreign key. */
     @Test
     void knownBadMessagesThatOnlySucceedTogetherShareACall() {
         startBlocked(container(100));
@@ -106,18 +92,7 @@ class BatchRetriesTest extends BatchFixture {
         assertReplies("ack", "nack", "nack", "ack", "ack", "ack", "ack", "ack");
     }
 
-    @Test
-    void aKnownBadMessageThatSucceedsIsAcknowledged() {
-        startBlocked(container(100));
-        failAndBlockAgain(-1);
-        deliverAgain(1, 1);
-        send(2, 3);
-        proceed.release();
-
-        assertReplies("ack", "nack", "ack", "ack", "ack", "ack", "ack");
-        assertThat(calls).hasToString("[[1], [2, 3]]");
-    }
-
+    /** A call of its own would be nacked sooner, so a temporary failure could use up all delivery attempts. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void underADeadLetterPolicyAKnownBadMessageSharesABatch(boolean duringStop) {
@@ -170,7 +145,7 @@ class BatchRetriesTest extends BatchFixture {
     }
 
     @Test
-    void withTheStarterTurnedOffNoMessageIsRemembered() {
+    void withTheStarterTurnedOffABadMessageCostsTheOthersNoAttempt() {
         withStarterOff(100).run(context -> {
             block();
             failAndBlockAgain(-1);
