@@ -1,8 +1,20 @@
 /**
- * Leader election in a Spring application. Most applications need only these ten types:
+ * Leader election in a Spring application.
+ *
+ * <p>Methods and listener containers run on every instance, unless {@code @LeaderOnly} marks them or
+ * {@code lease.listeners} names the container. The exception is a {@code PubSubListenerContainer}, which follows a
+ * single lease without either.
+ *
+ * <p>Work that hangs, or whose process is frozen, can outlive its term. The manual's page
+ * {@code lease-core/docs/guarantees.md} says what is guaranteed, and what is not.
+ * {@code lease-spring-boot-starter/docs/listeners.md} has the rules for listener containers.
+ *
+ * <h2>The types that most applications need</h2>
  *
  * <ul>
  *   <li>{@link io.leasehold.spring.LeaderOnly} marks the methods and listeners that run on the leader only.
+ *   <li>{@link io.leasehold.spring.pubsub.PubSubListenerContainer} receives Google Cloud Pub/Sub messages on the
+ *       leader only.
  *   <li>{@link io.leasehold.state.LeaderState} keeps the checkpoints that pass from leader to leader.
  *   <li>{@link io.leasehold.spring.LeaderStream} reads an event source that resumes from a position.
  *   <li>{@link io.leasehold.spring.LeadershipAcquired} is the event at the start of a term.
@@ -43,22 +55,6 @@
  * {@link io.leasehold.spring.GuardedRedisMessageListenerContainer},
  * {@link io.leasehold.spring.GuardedStreamMessageListenerContainer}, {@link io.leasehold.spring.ListenersStage} and
  * {@link io.leasehold.spring.UnsuitableListenerException}.
- *
- * <h2>Guarantees</h2>
- *
- * <p>Nothing follows a lease by default. {@code @LeaderOnly} marks methods and listeners, and {@code lease.listeners}
- * names listener containers.
- *
- * <p>Guaranteed: a container that follows a lease starts only after the lease has been acquired. The lease is released
- * only after all its containers have stopped and no message is being handled. A container with a guard refuses a
- * message that arrives without the lease.
- *
- * <p>Not guaranteed: that a message is finished before the term ends. A listener that hangs, or a process that is
- * frozen, can outlive its term; the lease then expires and is not released. Where that would do harm, commit through
- * {@link io.leasehold.state.LeaderState} or pass on the epoch.
- *
- * <p>A listener that returns a future, or is a suspending function, counts as finished when it returns, except with
- * SQS.
  */
 @NullMarked
 package io.leasehold.spring;
