@@ -253,6 +253,6 @@ final class CheckCommand {
     private static LeaseConfigurationException unsuitable(String what) {
         return new LeaseConfigurationException(
                 "The file system " + what + ".",
-                "Use a local disk or NFS, or keep the lease in another store." + ChangeAdvice.HOW_TO_MOVE);
+                "Use a local disk or NFS, or keep the lease in another store." + ChangeAdvice.BEFORE_A_MOVE);
     }
 }

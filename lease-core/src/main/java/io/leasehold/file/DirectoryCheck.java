@@ -124,7 +124,7 @@ final class DirectoryCheck {
             throw new WrongDirectoryException(
                     path + " has no marker, but holds " + others.get(0)
                             + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : ""),
-                    ChangeAdvice.UNLESS_IN_USE + "use an empty directory."
+                    "Use an empty directory." + ChangeAdvice.KEEP_IF_IN_USE
                             + " If this is the right one and its marker was lost, write " + marker
                             + " into " + path.resolve(EpochDirectory.MARKER) + ".",
                     null);
@@ -164,8 +164,7 @@ final class DirectoryCheck {
         requireSupported();
         Path parent = path.getParent();
         if (parent == null) {
-            throw unsuitable(
-                    "is the root of a file system", ChangeAdvice.UNLESS_IN_USE + "name a directory below it.", null);
+            throw unsuitable("is the root of a file system", "Name a directory below it.", null);
         }
         if (!Files.isDirectory(parent)) {
             requireReachable();
@@ -178,7 +177,7 @@ final class DirectoryCheck {
         if (Files.exists(path) && !Files.isDirectory(path)) {
             throw unsuitable(
                     "is not a directory",
-                    ChangeAdvice.UNLESS_IN_USE + "name a directory, or move the file away.",
+                    "Name a directory, or move the file away." + ChangeAdvice.KEEP_IF_IN_USE,
                     null);
         }
         if (!Files.exists(path) && !create) {
@@ -208,8 +207,7 @@ final class DirectoryCheck {
             return unsuitable("cannot be used: " + wrong.problem(), wrong.action(), e);
         }
         if (e instanceof FileSystemException failed && isTooLong(String.valueOf(failed.getFile()))) {
-            return unsuitable(
-                    "is too long for the file system", ChangeAdvice.UNLESS_IN_USE + "choose a shorter path.", e);
+            return unsuitable("is too long for the file system", "Choose a shorter path.", e);
         }
         return files.isReadOnly(path) ? unsuitable("is on a read-only file system", "Mount it writable.", e) : null;
     }
@@ -243,7 +241,7 @@ final class DirectoryCheck {
         if (visible != null && !Files.isDirectory(visible)) {
             throw unsuitable(
                     "is below the file " + visible,
-                    ChangeAdvice.UNLESS_IN_USE + "choose another path, or move the file away.",
+                    "Choose another path, or move the file away." + ChangeAdvice.KEEP_IF_IN_USE,
                     null);
         }
         if (visible != null && !Files.isExecutable(visible)) {

@@ -263,17 +263,16 @@ final class EpochDirectory {
                             + leaseName + "'",
                     marker.kind().equals(kind.text)
                             ? keepName(marker.lease())
-                            : ChangeAdvice.UNLESS_IN_USE + "give the lease, and its state, a directory of its own.",
+                            : "Give the lease, and its state, a directory of its own." + ChangeAdvice.KEEP_IF_IN_USE,
                     null);
         }
         return marker.id();
     }
 
     private static String keepName(String name) {
-        return "Set lease.name=" + name.replaceAll("\\p{Cc}", "?")
-                + " to keep that lease and its checkpoints, if you have renamed the"
-                + " application or the lease. With lease.leases, restore the old name there instead. A lease for other work, or one"
-                + " that you rename on purpose, needs a directory of its own." + ChangeAdvice.HOW_TO_MOVE;
+        return "If this is the same work, set lease.name=" + name.replaceAll("\\p{Cc}", "?")
+                + " (or that name in lease.leases). Other work needs a directory of its own, which has its own leader and"
+                + " no checkpoints.";
     }
 
     /** Creates the directory marker unless it exists. Refuses a directory that isn't empty. */

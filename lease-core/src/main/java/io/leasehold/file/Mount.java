@@ -88,8 +88,7 @@ record Mount(String root, Path point, String type, String options) {
             return new Flaw(
                     true,
                     "is on a file system without atomic writes (" + type + "), so two instances can lead at once",
-                    "Stop all instances, and copy the directory to a local disk or NFS. Or use another store."
-                            + ChangeAdvice.HOW_TO_MOVE);
+                    "Use a local disk, NFS or another store." + ChangeAdvice.BEFORE_A_MOVE);
         }
         if (type.startsWith("nfs") && List.of(options.split(",")).contains("nocto")) {
             return new Flaw(
@@ -101,7 +100,8 @@ record Mount(String root, Path point, String type, String options) {
             return new Flaw(
                     false,
                     "is part of this container or pod, so instances elsewhere can't see the lease, and lead as well",
-                    "Mount a volume that all instances share, unless they all run in here." + ChangeAdvice.HOW_TO_MOVE);
+                    "Mount a volume that all instances share, unless they all run in here."
+                            + ChangeAdvice.BEFORE_A_MOVE);
         }
         if (IN_MEMORY.matcher(type).matches()) {
             return new Flaw(
@@ -115,8 +115,7 @@ record Mount(String root, Path point, String type, String options) {
                     false,
                     "is on an unknown FUSE file system (" + type
                             + "). If it is a mounted bucket or caches files, two instances can lead at once",
-                    "In that case, stop all instances, and copy the directory to a local disk or NFS. Or use another store."
-                            + ChangeAdvice.HOW_TO_MOVE);
+                    "In that case, use a local disk, NFS or another store." + ChangeAdvice.BEFORE_A_MOVE);
         }
         return null;
     }

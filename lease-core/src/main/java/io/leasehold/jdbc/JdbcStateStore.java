@@ -185,8 +185,8 @@ public final class JdbcStateStore extends ConditionalStateStore {
 
     private StateStoreException unreadable(String why) {
         return new StateStoreException("The state at " + location() + " cannot be understood (" + why
-                + "). Restore its row from a backup, or delete the row to start with an empty state."
-                + ChangeAdvice.AFTER_DELETION);
+                + "). Restore its row from a backup."
+                + ChangeAdvice.BEFORE_A_DELETION);
     }
 
     @Override

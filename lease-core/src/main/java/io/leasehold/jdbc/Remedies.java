@@ -48,13 +48,10 @@ final class Remedies {
     String of(SQLException failure) {
         return switch (SqlFailure.of(failure)) {
             case NO_TABLE ->
-                "There is no table " + table + " that this user can see. If the lease is already in use, undo any"
-                        + " change of its location, or stop all instances and restore the table. For a new lease or a planned"
-                        + " move, create it with the script"
-                        + " io/leasehold/jdbc/schema-<database>.sql of the library's jar. The Spring Boot starter creates"
-                        + " it if lease.jdbc.initialize-schema is always, and the application has spring-boot-starter-jdbc."
-                        + " In a test, set lease.store=none instead. Never do that in production with several"
-                        + " instances, because each would lead.";
+                "There is no table " + table + " that this user can see. For a new lease, set"
+                        + " lease.jdbc.initialize-schema=always (with spring-boot-starter-jdbc), or run the jar's script"
+                        + " io/leasehold/jdbc/schema-<database>.sql. For a lease in use, follow recovery.md: new tables can repeat work."
+                        + " In a test, use @LeaseTest.";
             case OTHER_COLUMNS ->
                 isFormat1.getAsBoolean()
                         ? Format1Table.remedy(table)

@@ -142,7 +142,7 @@ public final class KubernetesStateStore extends ConditionalStateStore {
             throw new StateStoreException("With the state, the ConfigMap at " + location + " would have " + bytes
                     + " bytes, but it holds at most " + usual
                     + ". Nothing was written. Keep less in the state, or keep it in another store."
-                    + ChangeAdvice.HOW_TO_MOVE);
+                    + ChangeAdvice.BEFORE_A_MOVE);
         }
     }
 
@@ -180,8 +180,8 @@ public final class KubernetesStateStore extends ConditionalStateStore {
         } catch (Json.UnreadableException e) {
             throw new StateStoreException(
                     "The state at " + location + ", key " + KEY + ", cannot be understood: " + e.getMessage()
-                            + ". Restore it, or remove the key to start with an empty state."
-                            + ChangeAdvice.AFTER_DELETION,
+                            + ". Restore the key."
+                            + ChangeAdvice.BEFORE_A_DELETION,
                     e);
         }
     }

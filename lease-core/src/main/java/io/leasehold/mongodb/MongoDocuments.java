@@ -105,10 +105,8 @@ final class MongoDocuments implements VersionedStore {
         }
         if (!(document.get(VALUE) instanceof BsonString text)) {
             throw new MongoCalls.Failure("The document " + key + " is damaged: its field '" + VALUE
-                    + "' is not a string. Restore the document, or delete it"
-                    + (isLease(key)
-                            ? " after one ttl."
-                            : " to begin with an empty state." + ChangeAdvice.AFTER_DELETION));
+                    + "' is not a string. Restore the document"
+                    + (isLease(key) ? ", or delete it after one ttl." : "." + ChangeAdvice.BEFORE_A_DELETION));
         }
         return new VersionedValue(text.getValue().getBytes(UTF_8), text.getValue());
     }

@@ -24,7 +24,7 @@ enum RedisRefusal {
     CLUSTERDOWN("The cluster does not serve the lease's slot. Check CLUSTER INFO.", true),
     MOVED(
             "The server is part of a Redis Cluster, which is not supported. Use Redis without cluster mode."
-                    + ChangeAdvice.HOW_TO_MOVE,
+                    + ChangeAdvice.BEFORE_A_MOVE,
             true),
     WRONGTYPE(
             "The key holds data that isn't a lease. Delete it if nothing else needs it."

@@ -187,8 +187,8 @@ public final class RedisStateStore extends ConditionalStateStore {
 
     private StateStoreException damaged(String found) {
         return new StateStoreException("The state at " + location() + " cannot be understood (" + found
-                + "). Restore the key from a backup, or delete it to begin with an empty state."
-                + ChangeAdvice.AFTER_DELETION);
+                + "). Restore the key from a backup."
+                + ChangeAdvice.BEFORE_A_DELETION);
     }
 
     static String version(StateRecord record) {

@@ -159,6 +159,6 @@ final class ConditionProbe {
                 "The server of " + requests.location("") + " ignores the conditions of writes: " + found
                         + ". Two instances could lead, so this instance writes no lease or state there.",
                 "Use a server that enforces If-Match and If-None-Match on PutObject, or another store. Then restart."
-                        + ChangeAdvice.HOW_TO_MOVE);
+                        + ChangeAdvice.BEFORE_A_MOVE);
     }
 }

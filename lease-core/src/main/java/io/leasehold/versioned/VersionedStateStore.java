@@ -76,8 +76,8 @@ public class VersionedStateStore extends ConditionalStateStore {
         } catch (Json.UnreadableException e) {
             throw new StateStoreException(
                     "The state at " + location() + " is damaged: " + e.getMessage()
-                            + ". Restore it, or delete it to begin with an empty state."
-                            + ChangeAdvice.AFTER_DELETION,
+                            + ". Restore it."
+                            + ChangeAdvice.BEFORE_A_DELETION,
                     e);
         }
     }

@@ -88,7 +88,7 @@ class MountCheckTest {
         assertThat(log.messages(Level.ERROR))
                 .singleElement()
                 .asString()
-                .contains("rclone", "copy the directory to a local disk or NFS");
+                .contains("rclone", "Use a local disk, NFS or another store. Before you move a lease in use");
     }
 
     @ParameterizedTest

@@ -56,7 +56,7 @@ public final class Dialects {
             LOG.warn(
                     "Leasehold is not tested with the database {}. Its statements may fail there, and a frozen leader's"
                             + " transaction may block the takeover. Use PostgreSQL, MySQL, MariaDB or H2, or another store."
-                            + ChangeAdvice.HOW_TO_MOVE,
+                            + ChangeAdvice.BEFORE_A_MOVE,
                     Dialects.describeServer(session.connection()));
         }
     }

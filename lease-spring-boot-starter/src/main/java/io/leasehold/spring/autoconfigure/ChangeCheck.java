@@ -36,7 +36,6 @@ record ChangeCheck(
         StoreFactory files,
         boolean isTest) {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeCheck.class);
-    private static final String MANUAL = " See \"Changing the configuration\" in deployments.md.";
 
     /**
      * A lease that has been used for the same work.
@@ -62,9 +61,8 @@ record ChangeCheck(
                 throw new LeaseConfigurationException(
                         conflict(name, former),
                         former.remedy
-                                + " to keep using that lease and its checkpoints. If the two instances do different work,"
-                                + " give the newer lease another name." + ChangeAdvice.HOW_TO_MOVE
-                                + " If an instance was killed, wait for a ttl." + MANUAL);
+                                + " to keep that lease. Other work needs another lease name. A killed instance holds its lease"
+                                + " for a ttl." + ChangeAdvice.BEFORE_A_MOVE);
             } else if (former.holder != null) {
                 warnOfConflict(name, former);
             } else if (isNew) {
@@ -92,9 +90,9 @@ record ChangeCheck(
                 holderOf(found) != null && epoch < record.state().epoch();
         String problem = "The state at " + state.location() + " lacks the checkpoints that " + record.holder()
                 + " has written for the lease '" + settings.name() + "'.";
-        String action = "If you have changed lease.state.store, lease.state.path, lease.jdbc.state-table or the lease's"
-                + " name, undo that to keep the checkpoints. If you changed none of these, mount or restore the state."
-                + ChangeAdvice.HOW_TO_MOVE + MANUAL;
+        String action =
+                "Undo any change of lease.state.store, lease.state.path, lease.jdbc.state-table or the lease's name."
+                        + " Otherwise mount or restore the state." + ChangeAdvice.BEFORE_A_MOVE;
         if (!isTest && isBehindLeader && (epoch == 0 || !state.isTransactional())) {
             throw new LeaseConfigurationException(problem, action);
         } else if (epoch == 0 || isBehindLeader) {
@@ -127,21 +125,20 @@ record ChangeCheck(
     private static void warnOfConflict(String name, Former former) {
         LOG.warn(
                 "{} If they do different work, ignore this warning. Otherwise stop all instances with this configuration"
-                        + " now. {} to keep using that lease and its checkpoints.{}",
+                        + " now. {} to keep that lease.{}",
                 conflict(name, former),
                 former.remedy,
-                ChangeAdvice.HOW_TO_MOVE + MANUAL);
+                ChangeAdvice.BEFORE_A_MOVE);
     }
 
     private static void warnOfEmptyState(String name, Former former) {
         LOG.warn(
-                "Lease {} is new, and no checkpoints are copied from {}. If you are moving the state, import it now. To"
+                "Lease {} is new, and no checkpoints are copied from {}. If it had any, import them now (recovery.md). To"
                         + " go back instead, stop all instances first, because a rolling update would have two leaders. {} to keep"
-                        + " using that lease. Any work done under the new lease is then repeated.{}",
+                        + " that lease. Any work done under the new lease is then repeated.",
                 name,
                 former.description,
-                former.remedy,
-                MANUAL);
+                former.remedy);
     }
 
     private List<Former> findUnderSameName(LeaseSettings settings, LeaseStore store) {

@@ -47,9 +47,8 @@ record LeaseSpec(
         if (name == null) {
             throw new LeaseConfigurationException(
                     "The lease has no name: neither lease.name nor spring.application.name is set.",
-                    ChangeAdvice.UNLESS_IN_USE
-                            + "set spring.application.name, or set lease.name to a name that all instances of this application"
-                            + " share, and that no other application uses.");
+                    "Set spring.application.name to a name that no other application uses."
+                            + ChangeAdvice.KEEP_IF_IN_USE);
         }
         try {
             return LeaseSettings.builder(name)

@@ -99,9 +99,8 @@ final class PropertyWarnings {
                         Pattern.compile(mistake.regex()).matcher(value).find())
                 .findFirst()
                 .ifPresent(mistake -> LOG.warn(
-                        "{} is '{}', which {}. It is used as written, so an instance with the intended value doesn't"
-                                + " share this lease or its state. Keep this value if the lease is in use, because a correction"
-                                + " moves it." + ChangeAdvice.HOW_TO_MOVE,
+                        "{} is '{}', which {}. Instances with the intended value don't share this lease or its state."
+                                + " Correct it, which counts as a move." + ChangeAdvice.BEFORE_A_MOVE,
                         printable(subject),
                         printable(value),
                         mistake.description()));

@@ -36,8 +36,9 @@ final class StoreAdvice {
 
     /** Lists the possible stores. It chooses none, because instances with different stores would all lead. */
     LeaseConfigurationException noneChosen() {
-        StringBuilder action = new StringBuilder(ChangeAdvice.UNLESS_IN_USE
-                + "add the lines of one store to application.properties, the same for all instances.");
+        StringBuilder action =
+                new StringBuilder("Add the lines of one store to application.properties, the same for all instances."
+                        + ChangeAdvice.KEEP_IF_IN_USE);
         List<String> others = new ArrayList<>();
         for (Store store : SERVERS) {
             if (missingFor(store) == null

@@ -1,20 +1,21 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.ChangeAdvice;
+import org.springframework.util.StringUtils;
 
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
     NO_DATABASE(
-            "the state is not in the transaction's database. Move it there (lease.state.store=jdbc or mongodb). The transaction manager must be a bean."
-                    + NotFenced.MOVE),
+            "the state is not in the transaction's database. Keep the lease and its state there (lease.store=jdbc or mongodb)."
+                    + ChangeAdvice.BEFORE_A_MOVE),
     IN_TEST("that is expected in a test, which keeps the state in memory"),
     OTHER_CLIENT(
-            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Set lease.state.store=mongodb, and use the primary MongoClient bean for both."
-                    + NotFenced.MOVE),
+            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Keep the lease and its state there (lease.store=mongodb), and use the primary MongoClient bean for both."
+                    + ChangeAdvice.BEFORE_A_MOVE),
     OTHER_DATABASE(
             "the transaction's connection can't update the state table. Grant select and update on it, and name its current"
                     + " schema in lease.jdbc.state-table. If it is in another database, move it (lease.jdbc.data-source)."
-                    + NotFenced.MOVE),
+                    + ChangeAdvice.BEFORE_A_MOVE),
     NO_CONNECTION(
             "the transaction manager exposes no JDBC connection. A state in a SQL database needs a JDBC, JPA or JTA transaction"),
     REACTIVE(
@@ -42,12 +43,11 @@ enum NotFenced {
             "MongoDB is a standalone server, so every transaction fails. Transactions need a replica set, which may have a single"
                     + " member. Start mongod with --replSet, and run rs.initiate()");
 
-    private static final String MOVE = ChangeAdvice.HOW_TO_MOVE + " Check the result with --lease.check";
-
     private final String reason;
 
     NotFenced(String reason) {
-        this.reason = reason;
+        // The callers continue the sentence.
+        this.reason = StringUtils.trimTrailingCharacter(reason, '.');
     }
 
     String reason() {

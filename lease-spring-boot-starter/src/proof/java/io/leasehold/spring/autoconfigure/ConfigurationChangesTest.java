@@ -159,11 +159,11 @@ class ConfigurationChangesTest {
         LeaseStore lease = lead("file", "state.path=$DIR/moved").getBean(LeaseStore.class);
         await().until(() -> requireNonNull(lease.read().record()).state().epoch() > 1);
 
-        assertThatThrownBy(() -> instances.start("file", "")).hasStackTraceContaining("move the state");
+        assertThatThrownBy(() -> instances.start("file", "")).hasStackTraceContaining("follow recovery.md");
     }
 
     @ParameterizedTest
-    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, move the state"})
+    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, follow recovery.md"})
     void theCheckCommandFailsWhereTheStartWould(String change, String text, CapturedOutput log) throws Exception {
         lead("jdbc", "");
         List<Integer> exitCodes = new ArrayList<>();
@@ -178,7 +178,7 @@ class ConfigurationChangesTest {
 
     /** Spring caches the contexts of earlier tests, and before Spring Boot 4 they keep their leases. */
     @ParameterizedTest
-    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, move the state"})
+    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, follow recovery.md"})
     void theContextOfATestStartsWithAWarning(String change, String text, CapturedOutput log) throws Exception {
         lead("jdbc", "");
         instances.markAsTests();
@@ -219,7 +219,7 @@ class ConfigurationChangesTest {
         switch (change.outcome) {
             case SAFE -> {
                 assertTakesOver(old, instances.start(change.store, change.after));
-                assertThat(log).doesNotContain("Changing the configuration", "exists twice");
+                assertThat(log).doesNotContain("recovery.md", "exists twice");
             }
             case REFUSED -> {
                 Throwable refusal = assertThatThrownBy(() -> instances.start(change.store, change.after))
@@ -270,7 +270,7 @@ class ConfigurationChangesTest {
                 .orElseThrow();
         String kept = action.startsWith("Remove") ? properties.replace(".partitions=1", ".ttl=1h") : properties;
         return Pattern.compile("[Ss]et lease\\.(\\S+)")
-                .matcher(action.substring(0, action.indexOf(" to keep")))
+                .matcher(action.substring(0, action.indexOf(". ")))
                 .results()
                 .map(setting -> setting.group(1))
                 .collect(Collectors.joining(" ", kept + " ", ""));

@@ -232,7 +232,7 @@ class LeaseKubernetesAutoConfigurationTest {
                 .run(context -> assertThat(context.getStartupFailure())
                         .hasStackTraceContaining(LeaseConfigurationException.class.getName())
                         .hasStackTraceContaining("My_Orders")
-                        .hasStackTraceContaining("set lease.kubernetes.name"));
+                        .hasStackTraceContaining("Set lease.kubernetes.name"));
         withClient()
                 .withPropertyValues("lease.name=My_Orders", "lease.kubernetes.name=my-orders")
                 .run(context -> assertThat(context).hasNotFailed());

@@ -127,7 +127,7 @@ class LeaseMongoAutoConfigurationTest {
         assertRefused(
                 boot.withPropertyValues("spring.mongodb.database=admin"),
                 "The application's MongoDB database is 'admin'",
-                "set lease.mongodb.database");
+                "Set lease.mongodb.database");
     }
 
     @Test

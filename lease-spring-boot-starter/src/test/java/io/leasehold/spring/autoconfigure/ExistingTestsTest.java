@@ -101,12 +101,12 @@ class ExistingTestsTest {
     }
 
     @Test
-    void missingTablesNameTheProperty() {
+    void missingTablesNameTheAnnotation() {
         withDatabase
                 .withPropertyValues("lease.jdbc.initialize-schema=never")
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasMessageContainingAll("There is no table leaders", "In a test, set lease.store=none")
+                        .hasMessageContainingAll("There is no table leaders", "In a test, use @LeaseTest")
                         .hasMessageNotContainingAny("?", "SQL statement"));
     }
 

@@ -87,7 +87,7 @@ class FailureAnalysisTest {
 
         assertThat(output)
                 .contains("neither lease.name nor spring.application.name is set")
-                .contains("set spring.application.name");
+                .containsPattern("Action:\\s+Set spring.application.name .* A lease in use must keep its name");
     }
 
     @Test
@@ -148,7 +148,7 @@ class FailureAnalysisTest {
     void aMissingPathIsExplained(CapturedOutput output) {
         refuse("lease.name=orders", "lease.store=file");
 
-        assertThat(output).contains("lease.file.path is not set").contains("set lease.file.path to a directory");
+        assertThat(output).contains("lease.file.path is not set").contains("Set lease.file.path to a directory");
     }
 
     @Test

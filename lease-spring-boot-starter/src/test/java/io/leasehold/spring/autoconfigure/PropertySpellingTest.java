@@ -197,7 +197,7 @@ class PropertySpellingTest {
         assertThat(warnings(output))
                 .singleElement()
                 .asString()
-                .contains(key, cause, "Keep this value if the lease is in use");
+                .contains(key, cause, "Correct it, which counts as a move. Before you move a lease in use");
     }
 
     @ParameterizedTest

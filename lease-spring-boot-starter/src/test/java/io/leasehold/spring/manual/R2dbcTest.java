@@ -110,7 +110,7 @@ class R2dbcTest {
                 .withPropertyValues("lease.state.store=none")
                 .run(context -> assertThat(context).hasNotFailed());
 
-        assertThat(output).contains("not fenced: a reactive transaction").doesNotContain("Move it there");
+        assertThat(output).contains("not fenced: a reactive transaction").doesNotContain("lease.store=jdbc");
     }
 
     private static String checkpoint(ApplicationContext context) {

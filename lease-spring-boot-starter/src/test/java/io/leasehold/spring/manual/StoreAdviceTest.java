@@ -92,7 +92,7 @@ class StoreAdviceTest {
     void ifAnotherLeaseHasADirectoryTheErrorNamesTheOneWithout() {
         assertThat(failure(plain.withPropertyValues(
                         "lease.leases.orders.file.path=" + directory, "lease.leases.reports.ttl=1h")))
-                .hasMessageContaining("set lease.file.path or lease.leases.reports.file.path");
+                .hasMessageContaining("Set lease.file.path or lease.leases.reports.file.path");
     }
 
     @Test

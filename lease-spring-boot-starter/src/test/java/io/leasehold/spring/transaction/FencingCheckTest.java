@@ -218,7 +218,7 @@ class FencingCheckTest {
 
         assertThat(log)
                 .containsPattern("WARN.*kept in memory and lost")
-                .containsPattern("WARN.*is not fenced.*Move it there");
+                .containsPattern("WARN.*is not fenced.*Keep the lease and its state there");
     }
 
     @Test

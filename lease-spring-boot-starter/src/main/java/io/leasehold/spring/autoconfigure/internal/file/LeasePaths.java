@@ -73,9 +73,10 @@ final class LeasePaths {
         if (shared == null) {
             throw new LeaseConfigurationException(
                     "lease.file.path is not set, but the file store needs a directory for the lease.",
-                    ChangeAdvice.UNLESS_IN_USE + "set lease.file.path"
+                    "Set lease.file.path"
                             + (files.leases().containsKey(name) ? " or " + ownProperty("file.path") : "")
-                            + " to a directory on a file system that all instances share.");
+                            + " to a directory on a file system that all instances share."
+                            + ChangeAdvice.KEEP_IF_IN_USE);
         }
         return inherited(leaseProperty(), shared);
     }
@@ -94,14 +95,13 @@ final class LeasePaths {
         } else {
             throw new LeaseConfigurationException(
                     "lease.state.path is not set, but the file store needs a directory for the state.",
-                    ChangeAdvice.UNLESS_IN_USE
-                            + "set lease.state.path to a directory on a file system that all instances share.");
+                    "Set lease.state.path to a directory on a file system that all instances share."
+                            + ChangeAdvice.KEEP_IF_IN_USE);
         }
         if (isLeaseSet() && real(state).equals(real(lease()))) {
             throw new LeaseConfigurationException(
                     stateProperty() + " and " + leaseProperty() + " are the same directory, " + real(state) + ".",
-                    ChangeAdvice.UNLESS_IN_USE + "set " + stateProperty()
-                            + " to a directory of its own, or leave it out.");
+                    "Set " + stateProperty() + " to a directory of its own, or leave it out.");
         }
         return state;
     }

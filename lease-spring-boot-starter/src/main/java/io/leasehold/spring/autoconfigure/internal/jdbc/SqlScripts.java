@@ -27,7 +27,7 @@ final class SqlScripts {
                         "lease.jdbc.initialize-schema is set, but Leasehold has no script for the database "
                                 + Dialects.describeServer(connection) + ", and is not tested with it.",
                         "Use PostgreSQL, MySQL, MariaDB or H2, or another store. To try this database, create the tables"
-                                + " yourself and remove the property." + ChangeAdvice.HOW_TO_MOVE);
+                                + " yourself and remove the property." + ChangeAdvice.BEFORE_A_MOVE);
             }
             return location.replace("@@platform@@", name);
         } catch (SQLException e) {

@@ -71,10 +71,10 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
                     "The name of the lease's object, from " + nameSource() + ", is invalid: " + e.getMessage() + ".",
-                    namedLeases
-                            ? ChangeAdvice.UNLESS_IN_USE + "give the lease another name."
-                            : ChangeAdvice.UNLESS_IN_USE
-                                    + "set lease.kubernetes.name to a name that Kubernetes allows.",
+                    (namedLeases
+                                    ? "Give the lease another name."
+                                    : "Set lease.kubernetes.name to a name that Kubernetes allows.")
+                            + ChangeAdvice.KEEP_IF_IN_USE,
                     e);
         }
     }
@@ -124,11 +124,10 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
             throw new LeaseConfigurationException(
                     "lease.kubernetes.name is set together with " + (spread ? "lease.spread" : "lease.leases")
                             + ", but several leases cannot share one object.",
-                    "If the lease is in use, name it '"
-                            + objectName + "' in " + (namedLeases ? "lease.leases" : "lease.name")
-                            + ", or old and new instances would both lead. In the same change, remove lease.kubernetes.name."
-                            + " Each object is then named after its lease. If the lease's state is in another"
-                            + " store, it has to move to that name too." + ChangeAdvice.HOW_TO_MOVE);
+                    "Remove lease.kubernetes.name. If the lease is in use, also name it '" + objectName + "' in "
+                            + (namedLeases ? "lease.leases" : "lease.name")
+                            + ", or old and new instances would both lead. That moves a state in another store."
+                            + ChangeAdvice.BEFORE_A_MOVE);
         }
         return objectName;
     }

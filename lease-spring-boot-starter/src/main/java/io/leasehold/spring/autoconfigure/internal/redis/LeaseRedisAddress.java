@@ -36,7 +36,7 @@ final class LeaseRedisAddress {
                     "lease.store or lease.state.store is 'redis', and the LettuceConnectionFactory connects to a cluster,"
                             + " which is not supported.",
                     "Keep the lease in a Redis without cluster, and name its connection factory in"
-                            + " lease.redis.connection-factory, or choose another store." + ChangeAdvice.HOW_TO_MOVE);
+                            + " lease.redis.connection-factory, or choose another store." + ChangeAdvice.BEFORE_A_MOVE);
         }
         this.factory = factory;
         this.client = factory.getClientConfiguration();

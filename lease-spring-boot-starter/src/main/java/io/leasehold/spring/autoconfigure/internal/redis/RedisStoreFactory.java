@@ -1,7 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.redis;
 
 import io.leasehold.LeaseSettings;
-import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.redis.RedisStores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
@@ -44,8 +43,7 @@ public final class RedisStoreFactory extends ServerStoreFactory {
         if (prefix.contains("{") || prefix.contains("}")) {
             throw new LeaseConfigurationException(
                     "lease.redis.key-prefix is '" + prefix + "', but it must not contain braces.",
-                    ChangeAdvice.UNLESS_IN_USE
-                            + "remove the braces. The store puts braces around the lease's name, which follows the prefix.");
+                    "Remove the braces. The store puts braces around the lease's name, which follows the prefix.");
         }
         return stores.computeIfAbsent(
                 new RedisStores.Options(prefix, timeout(settings)),

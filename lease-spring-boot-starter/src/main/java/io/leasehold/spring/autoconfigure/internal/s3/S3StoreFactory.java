@@ -61,7 +61,7 @@ public final class S3StoreFactory extends ServerStoreFactory {
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
                     "The lease's " + e.getMessage() + ".",
-                    ChangeAdvice.UNLESS_IN_USE + "give the lease another name.",
+                    "Give the lease another name." + ChangeAdvice.KEEP_IF_IN_USE,
                     e);
         }
     }
@@ -70,15 +70,14 @@ public final class S3StoreFactory extends ServerStoreFactory {
         if (bucket == null || !StringUtils.hasText(bucket)) {
             throw new LeaseConfigurationException(
                     "lease.s3.bucket is not set, but the lease or its state is kept in S3.",
-                    ChangeAdvice.UNLESS_IN_USE + "set it to the name of an existing bucket.");
+                    "Set it to the name of an existing bucket." + ChangeAdvice.KEEP_IF_IN_USE);
         }
         try {
             return new S3Stores.Options(bucket, prefix, timeout);
         } catch (IllegalArgumentException e) {
             throw new LeaseConfigurationException(
                     "lease.s3." + e.getMessage() + ".",
-                    ChangeAdvice.UNLESS_IN_USE
-                            + "set lease.s3.bucket to the name of a bucket in one region, and lease.s3.prefix to a path such as "
+                    "Set lease.s3.bucket to the name of a bucket in one region, and lease.s3.prefix to a path such as "
                             + S3Stores.Options.DEFAULT_PREFIX + ".",
                     e);
         }
