@@ -48,7 +48,7 @@ class LeaseMetadataTest {
                 .allSatisfy(property -> assertThat(property)
                         .extractingByKey("description")
                         .asString()
-                        .endsWith("."));
+                        .matches("[A-Z].*\\."));
     }
 
     @Test
