@@ -194,6 +194,14 @@ final class DirectoryCheck {
     /** Translates a failure into a configuration error. Returns null if the failure may be temporary. It ignores the failure's text, which depends on the locale. */
     @Nullable
     LeaseConfigurationException refusal(IOException e) {
+        if (e instanceof AccessDeniedException && Files.notExists(path)) {
+            return unsuitable(
+                    "cannot be created by user " + System.getProperty("user.name") + ", " + path.getParent()
+                            + " denies access",
+                    "For a new lease, give this user write permission there. For a lease in use, mount its volume, or"
+                            + " correct the path.",
+                    e);
+        }
         if (e instanceof AccessDeniedException denied) {
             return unsuitable(
                     "cannot be used by user " + System.getProperty("user.name") + ", " + denied.getFile()

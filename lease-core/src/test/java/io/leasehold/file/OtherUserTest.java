@@ -111,7 +111,9 @@ class OtherUserTest {
     void aDirectoryThatCannotBeCreatedIsRefused() throws Exception {
         Path missing = path.resolve("lease");
         mode(path, "rwxr-xr-x");
-        assertRefused(missing, missing);
+        assertThat(asOther(missing, false).output())
+                .contains("io.leasehold.store.UnsuitableStoreException", missing + " cannot be created by user")
+                .contains(path + " denies access", "For a new lease, give this user write permission there");
     }
 
     @Test
