@@ -313,6 +313,6 @@ final class EpochDirectory {
 
     /** Returns the contents of a directory marker with the given id, for error messages. */
     String example(String id) {
-        return "{\"kind\":\"" + kind.text + "\",\"lease\":\"" + leaseName + "\",\"id\":\"" + id + "\"}";
+        return new Marker(kind.text, leaseName, id).text();
     }
 }

@@ -2,6 +2,7 @@ package io.leasehold.internal.election;
 
 import io.leasehold.internal.Accessor;
 import io.leasehold.internal.LeaseClock;
+import io.leasehold.internal.json.Json.Marker;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
@@ -154,14 +155,15 @@ public final class LeaseMemory {
     }
 
     /** Remembers the first id, and refuses any other: it belongs to another lease, or the store was emptied. */
-    synchronized void requireLeaseId(@Nullable String found, String location) throws LeaseStoreException {
+    synchronized void requireLeaseId(@Nullable String found, Candidate candidate) throws LeaseStoreException {
         if (leaseId == null) {
             leaseId = found;
         } else if (!leaseId.equals(found)) {
-            // On a server, the lease's id is its address.
-            String confirmation = found != null && found.contains(":")
-                    ? "confirm that by writing " + found + " into the state as the lease's id."
-                    : "confirm that by writing " + leaseId + " as the id into its marker.json.";
+            String location = candidate.store().location();
+            String confirmation = isOfFiles(found)
+                    ? "write " + new Marker("lease", candidate.leaseName(), leaseId).text() + " into " + location
+                            + "/marker.json."
+                    : "write " + found + " into the state as the lease's id.";
             throw new LeaseStoreException("The lease at " + location
                     + " is not the one that was used before: its id is " + (found == null ? "missing" : found)
                     + ", but should be " + leaseId + ". If you have changed its location, undo that. If the store is"
@@ -169,5 +171,10 @@ public final class LeaseMemory {
                     + " one and only its id is wrong, stop all instances, and "
                     + confirmation);
         }
+    }
+
+    /** For messages. The id of a lease on a server is its address, and is never missing. */
+    static boolean isOfFiles(@Nullable String leaseId) {
+        return leaseId == null || !leaseId.contains(":");
     }
 }

@@ -62,16 +62,15 @@ public final class StoreValidator {
      * @throws LeaseStoreException if its id isn't the remembered one
      */
     boolean isNew(LeaseSnapshot found) throws LeaseStoreException {
-        String location = candidate.store().location();
         if (memory.leaseId() == null) {
             String remembered = readStateHead().leaseId();
             if (remembered != null) {
-                memory.requireLeaseId(remembered, location);
+                memory.requireLeaseId(remembered, candidate);
             } else if (found.leaseId() == null) {
                 return true;
             }
         }
-        memory.requireLeaseId(found.leaseId(), location);
+        memory.requireLeaseId(found.leaseId(), candidate);
         return false;
     }
 

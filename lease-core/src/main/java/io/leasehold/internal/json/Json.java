@@ -3,6 +3,7 @@ package io.leasehold.internal.json;
 import io.leasehold.state.StateRecord;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.StateVersion;
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,7 +35,12 @@ public final class Json {
     }
 
     /** The file that identifies a directory. Its kind says whether the directory holds a lease or a state. */
-    public record Marker(String kind, String lease, String id) {}
+    public record Marker(String kind, String lease, String id) {
+        /** The file's contents, for messages. */
+        public String text() {
+            return new String(write(this), StandardCharsets.UTF_8).strip();
+        }
+    }
 
     /**
      * The state file of one term.

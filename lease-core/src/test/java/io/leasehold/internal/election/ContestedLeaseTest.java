@@ -105,7 +105,7 @@ class ContestedLeaseTest {
         holder.pass(TTL.multipliedBy(3));
         assertThat(holder.isHeld()).isFalse();
         assertThat(holder.status().reachable()).isFalse();
-        assertThat(holder.status().lastFailure()).contains(id, "another-id", "writing " + id);
+        assertThat(holder.status().lastFailure()).contains(id, "another-id", "write " + marker);
 
         Files.writeString(directory.marker(), marker);
         holder.pass(TTL.plus(RETRY));

@@ -24,6 +24,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -155,6 +157,24 @@ class ForgottenEpochsTest {
     }
 
     @Test
+    void aClearedDirectoryIsConfirmedWithTheMarkerThatTheMessagePrints() throws IOException {
+        directory.deleteEpochs();
+        directory.delete(directory.marker());
+        Contender fresh = contender("fresh");
+        fresh.pass(TTL.multipliedBy(3));
+        assertThat(fresh.isHeld()).isFalse();
+        Matcher remedy = Pattern.compile("write (\\{.*}) into (.*)\\.$")
+                .matcher(String.valueOf(fresh.status().lastFailure()));
+        assertThat(remedy.find()).isTrue();
+
+        Files.writeString(Path.of(remedy.group(2)), remedy.group(1));
+
+        fresh.pass(TTL.multipliedBy(3));
+        assertThat(fresh.lease().epoch()).isEqualTo(8);
+        assertThat(fresh.lease().state().get("orders")).contains("at 7");
+    }
+
+    @Test
     void garbledContentsOfTheHighestEpochDoNotLowerIt() {
         directory.write(7, "not json");
         Contender fresh = contender("fresh");
@@ -219,7 +239,7 @@ class ForgottenEpochsTest {
         Contender fresh = contender("fresh");
         fresh.pass(TTL.multipliedBy(3));
         assertThat(fresh.isHeld()).isFalse();
-        assertThat(fresh.status().lastFailure()).contains(id, "another-id", "writing " + id);
+        assertThat(fresh.status().lastFailure()).contains(id, "another-id", "write " + marker);
 
         Files.writeString(directory.marker(), marker);
         fresh.pass(TTL.plusSeconds(1));
