@@ -134,8 +134,8 @@ public final class StoreValidator {
         }
         if (named.sequence() == RestoreMark.SEQUENCE) {
             loss = "The state at " + states.location() + " was dropped or restored under its leader. No instance leads,"
-                    + " because the rest of a restore would overwrite its work. When the restore has finished, empty the"
-                    + " field 'state' in the lease at " + candidate.store().location() + ".";
+                    + " because the rest of a restore would overwrite its work. When the restore has finished, "
+                    + emptyTheField(found);
             throw new StateStoreException(loss);
         }
         if (!head.newest().equals(StateVersion.NONE) && states.isTransactional()) {
@@ -146,11 +146,18 @@ public final class StoreValidator {
             loss = "The state at " + states.location() + " was lost, or is an old one: it "
                     + (head.newest().equals(StateVersion.NONE) ? "is empty" : "ends with write " + head.newest())
                     + ", but the last leader had reached write " + named + ". No instance leads until it is restored."
-                    + " To accept the loss instead, empty the field 'state' of the newest term in the lease at "
-                    + candidate.store().location() + ".";
+                    + " To accept the loss instead, " + emptyTheField(found);
             throw new StateStoreException(loss);
         }
         return head.newest();
+    }
+
+    private String emptyTheField(LeaseSnapshot found) {
+        String lease =
+                "empty the field 'state' in the lease at " + candidate.store().location();
+        return LeaseMemory.isOfFiles(found.leaseId()) && found.epoch() > 0
+                ? lease + ", in term-" + found.epoch() + ".json (format 1: " + found.epoch() + ".json)."
+                : lease + ".";
     }
 
     /** To be called while another instance leads, which it couldn't with a lost state. */

@@ -356,6 +356,19 @@ class ForgottenEpochsTest {
         assertThat(fresh.lease().state().get("orders")).contains("at 7");
     }
 
+    @Test
+    void aLossIsAcceptedInTheFileThatTheMessageNames() throws IOException {
+        Files.delete(parent.resolve("state/term-7.json"));
+        Contender fresh = contender("fresh");
+        fresh.pass(TTL);
+        assertThat(fresh.status().stateFailure()).contains("in the lease at " + directory.path + ", in term-7.json");
+
+        directory.write(7, directory.read(7).replaceFirst("\"state\":\"[^\"]*\"", "\"state\":\"\""));
+
+        fresh.pass(TTL.multipliedBy(3));
+        assertThat(fresh.lease().state().get("orders")).contains("at 6");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aStateThatIsDeletedWhileANewLeaderOpensItIsWaitedFor(boolean olderTermsToo) throws IOException {
