@@ -1,3 +1,6 @@
+# Lets Leasehold warn if another application uses the same lease.
+spring.application.name: orders
+
 lease:
   name: orders
   file:

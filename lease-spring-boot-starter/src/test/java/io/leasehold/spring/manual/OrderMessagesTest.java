@@ -124,6 +124,24 @@ class OrderMessagesTest {
         assertThat(Warnings.in(output)).isEmpty();
     }
 
+    @Test
+    void anotherApplicationOnTheQuickstartsLeaseIsWarned(@TempDir Path directory, CapturedOutput output) {
+        String quickstart = Page.read(Manual.ROOT.resolve("sample-app/quickstart/src/main/resources/application.yml"))
+                .text()
+                .replace("/tmp/orders", directory.toString());
+
+        Applications.configured(Applications.with(), quickstart)
+                .withPropertyValues("lease.renew-interval=100ms")
+                .run(leader -> {
+                    await().until(leader.getBean(LeaderLease.class)::isHeld);
+                    withFileLease(directory)
+                            .withPropertyValues("lease.renew-interval=100ms")
+                            .withBean(PubSubTemplate.class, () -> pubSub.template)
+                            .run(other -> await().untilAsserted(() ->
+                                    assertThat(output).contains("it is held by another application, orders")));
+                });
+    }
+
     /** The README's first example, in another directory. */
     private static ApplicationContextRunner withFileLease(Path directory) {
         return Applications.configured(
