@@ -38,7 +38,7 @@ class QuickstartIT {
         String script = Path.of("../.ci/build-quickstart").toRealPath().toString();
 
         assertThat(Programs.run(directory, List.of(script, "copy"), Duration.ofMinutes(10)))
-                .contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0");
+                .contains("Tests run: 2, Failures: 0, Errors: 0, Skipped: 0");
     }
 
     @Test
