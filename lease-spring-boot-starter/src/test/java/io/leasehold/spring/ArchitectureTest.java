@@ -192,8 +192,8 @@ class ArchitectureTest {
             onlyKnows("pubsub|integration\\.PubSub(Endpoint|Poller)", "com.google..", "io.grpc..");
 
     @ArchTest
-    static final ArchRule onlyItsClassKnowsJackson2 =
-            onlyKnows("pubsub\\.Jackson2", "com.fasterxml.jackson.core..", "com.fasterxml.jackson.databind..");
+    static final ArchRule onlyItsClassKnowsJackson2 = onlyKnows(
+            "pubsub\\.internal\\.json\\.Jackson2", "com.fasterxml.jackson.core..", "com.fasterxml.jackson.databind..");
 
     @ArchTest
     static final ArchRule onlyItsClassesKnowSpringCloudStream =

@@ -8,6 +8,7 @@ import com.google.cloud.spring.pubsub.support.converter.SimplePubSubMessageConve
 import com.google.protobuf.ByteString;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.internal.Causes;
+import io.leasehold.spring.pubsub.internal.json.JsonReaders;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;

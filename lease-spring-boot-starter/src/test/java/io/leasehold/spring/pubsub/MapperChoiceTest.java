@@ -26,6 +26,7 @@ import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConversionException;
 import com.google.protobuf.ByteString;
 import com.google.pubsub.v1.PubsubMessage;
+import io.leasehold.spring.pubsub.internal.json.JsonReaders;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
@@ -70,6 +71,8 @@ class MapperChoiceTest {
     private static final String CAMEL = "{'customerName':'A','placedAt':'" + TIME + "'}";
     private static final String SNAKE = "{'customer_name':'A','placed_at':'" + TIME + "'}";
     private static final String EXTRA = "{'new':{'a':[1]},'customerName':'A'}";
+    private static final String JACKSON_2 = JsonReaders.class.getPackageName() + ".Jackson2";
+    private static final String OTHER_NAMING = JsonReaders.class.getPackageName() + ".OtherNaming";
 
     record Simple(String customerName) {}
 
@@ -477,10 +480,7 @@ class MapperChoiceTest {
         ClassLoader without = new OverridingClassLoader(MapperChoiceTest.class.getClassLoader()) {
             @Override
             protected boolean isEligibleForOverriding(String name) {
-                return Stream.of(
-                                Jackson2.class.getName(),
-                                OtherNaming.class.getName(),
-                                ObjectMapper.class.getPackageName())
+                return Stream.of(JACKSON_2, OTHER_NAMING, ObjectMapper.class.getPackageName())
                         .anyMatch(name::startsWith);
             }
 
@@ -493,7 +493,7 @@ class MapperChoiceTest {
     }
 
     private static Object readWith(Object mapper, Class<?> type, String json) throws ClassNotFoundException {
-        Class<?> jackson2 = mapper.getClass().getClassLoader().loadClass(Jackson2.class.getName());
+        Class<?> jackson2 = mapper.getClass().getClassLoader().loadClass(JACKSON_2);
         Function<byte[], ?> reader = Objects.requireNonNull(
                 ReflectionTestUtils.invokeMethod(jackson2, "reader", mapper, type, false, false));
         return reader.apply(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8));

@@ -1,4 +1,4 @@
-package io.leasehold.spring.pubsub;
+package io.leasehold.spring.pubsub.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.leasehold.internal.Causes;
@@ -33,8 +33,9 @@ import tools.jackson.databind.json.JsonMapper;
  * Finds the application's mapper, which can be of Jackson 2 or 3. The rules are frozen, because applications rely on each of them.
  * For any other set-up, the application passes a function to the container.
  */
-final class JsonReaders {
-    private static final Logger LOG = LoggerFactory.getLogger(JsonReaders.class);
+public final class JsonReaders {
+    // Applications configure this logger by its released name.
+    private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.pubsub.JsonReaders");
     private static final boolean JACKSON_2 =
             ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", JsonReaders.class.getClassLoader());
 
@@ -48,7 +49,7 @@ final class JsonReaders {
      * Jackson 3 comes first: Spring Boot 4 prefers it, and on 3.5 only the application can have defined its bean. But each
      * version ignores the other's annotations, such as {@code @JsonNaming}, so those decide if they affect reading.
      */
-    static <T> ThrowingFunction<byte[], T> of(Class<T> type, ListableBeanFactory beans) {
+    public static <T> ThrowingFunction<byte[], T> of(Class<T> type, ListableBeanFactory beans) {
         TypeAnnotations annotations = TypeAnnotations.ofMembers(type);
         boolean for3 = !annotations.forReading(3).isEmpty();
         boolean for2 = !annotations.forReading(2).isEmpty();
@@ -204,7 +205,7 @@ final class JsonReaders {
     }
 
     /** Also finds the failure of a converter that uses Jackson. */
-    static Optional<JsonMismatch> mismatchIn(Throwable failure) {
+    public static Optional<JsonMismatch> mismatchIn(Throwable failure) {
         return Causes.of(failure).stream()
                 .flatMap(cause -> mismatch(cause).stream())
                 .findFirst();

@@ -1,4 +1,4 @@
-package io.leasehold.spring.pubsub;
+package io.leasehold.spring.pubsub.internal.json;
 
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;

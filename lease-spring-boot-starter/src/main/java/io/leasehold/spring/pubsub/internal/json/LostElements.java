@@ -1,4 +1,4 @@
-package io.leasehold.spring.pubsub;
+package io.leasehold.spring.pubsub.internal.json;
 
 import io.leasehold.internal.Causes;
 import java.lang.reflect.Field;
@@ -28,7 +28,8 @@ import tools.jackson.databind.ObjectMapper;
  * <p>It reads fields, because a getter can have side effects. It goes no deeper than the message, because a payload can be cyclic.
  */
 final class LostElements {
-    private static final Logger LOG = LoggerFactory.getLogger(LostElements.class);
+    // Applications configure this logger by its released name.
+    private static final Logger LOG = LoggerFactory.getLogger("io.leasehold.spring.pubsub.LostElements");
 
     private LostElements() {}
 

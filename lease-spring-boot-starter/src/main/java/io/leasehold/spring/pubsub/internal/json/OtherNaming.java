@@ -1,4 +1,4 @@
-package io.leasehold.spring.pubsub;
+package io.leasehold.spring.pubsub.internal.json;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
