@@ -51,18 +51,22 @@ public final class JsonReaders {
      */
     public static <T> ThrowingFunction<byte[], T> of(Class<T> type, ListableBeanFactory beans) {
         TypeAnnotations annotations = TypeAnnotations.ofMembers(type);
-        boolean for3 = !annotations.forReading(3).isEmpty();
-        boolean for2 = !annotations.forReading(2).isEmpty();
+        boolean annotatedFor3 = !annotations.forReading(3).isEmpty();
+        boolean annotatedFor2 = !annotations.forReading(2).isEmpty();
 
         List<ObjectMapper> mappers = ofJackson3(beans);
         List<?> older = mappers.isEmpty() || annotations.containAnyOf(2) ? ofJackson2(beans) : List.of();
-        boolean usesOlder = !older.isEmpty() && (for2 == for3 ? mappers.isEmpty() : for2);
+        // Annotated for   | Beans of Jackson 2 only | Beans of both | No bean of Jackson 2
+        // Jackson 2 only  | true                    | true          | false
+        // Both or neither | true                    | false         | false
+        // Jackson 3 only  | false                   | false         | false
+        boolean usesOlder = !older.isEmpty() && (annotatedFor2 == annotatedFor3 ? mappers.isEmpty() : annotatedFor2);
         List<?> chosen = usesOlder ? older : mappers;
         if (chosen.size() != 1) {
             logDefaultMapper(type, !chosen.isEmpty(), beans);
             return ofDefaultMapper(type);
         }
-        if (!usesOlder && !for3 && older.size() == 1) {
+        if (!usesOlder && !annotatedFor3 && older.size() == 1) {
             return withEither(
                     mappers.get(0), older.get(0), type, annotations.contain(JsonIgnoreProperties.class), beans);
         }
@@ -74,7 +78,7 @@ public final class JsonReaders {
                 type.getName());
         warnOfIgnoredSettings(type, version, namingOf(chosen.get(0), version), beans);
         return usesOlder
-                ? Jackson2.reader(older.get(0), type, isStrict(beans), for2)
+                ? Jackson2.reader(older.get(0), type, isStrict(beans), annotatedFor2)
                 : mappers.get(0).readerFor(type)::readValue;
     }
 
@@ -103,12 +107,12 @@ public final class JsonReaders {
         List<String> ignored = new ArrayList<>();
         try {
             TypeAnnotations annotations = TypeAnnotations.all(type);
-            Set<String> own = annotations.forReading(version);
+            Set<String> applied = annotations.forReading(version);
             annotations.forReading(other).stream()
-                    .filter(name -> !own.contains(name))
+                    .filter(name -> !applied.contains(name))
                     .forEach(name -> ignored.add("Jackson " + other + "'s @" + name));
             for (Object mapper : other == 2 ? ofJackson2(beans) : ofJackson3(beans)) {
-                if (!own.contains("JsonNaming")
+                if (!applied.contains("JsonNaming")
                         && !List.of(DEFAULT_NAMING, naming).contains(namingOf(mapper, other))) {
                     ignored.add("the naming strategy of the bean '" + nameOf(mapper, beans) + "'");
                 }
@@ -157,19 +161,21 @@ public final class JsonReaders {
                 nameOf(newerFirst ? older : newer, beans),
                 REMEDY);
         boolean strict = isStrict(beans) || reader.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        ThrowingFunction<byte[], T> of3 =
+        ThrowingFunction<byte[], T> newerReader =
                 olderHasNaming || onlyNewerHasNaming ? OtherNaming.refusedBy(reader) : reader::readValue;
-        ThrowingFunction<byte[], T> of2 = Jackson2.reader(older, type, strict, false);
-        ThrowingFunction<byte[], T> either = orElse(LostElements.recovering(of3, of2, newer), of2);
+        ThrowingFunction<byte[], T> olderReader = Jackson2.reader(older, type, strict, false);
+        ThrowingFunction<byte[], T> newerThenOlder =
+                orElse(LostElements.recovering(newerReader, olderReader, newer), olderReader);
         if (newerFirst) {
-            return either;
+            return newerThenOlder;
         }
-        ThrowingFunction<byte[], T> own = Jackson2.readerWithoutFallbacks(older, type, strict || onlyNewerHasNaming);
+        ThrowingFunction<byte[], T> olderWithoutFallbacks =
+                Jackson2.readerWithoutFallbacks(older, type, strict || onlyNewerHasNaming);
         return json -> {
             try {
-                return own.apply(json);
+                return olderWithoutFallbacks.apply(json);
             } catch (RuntimeException refused) {
-                return either.apply(json);
+                return newerThenOlder.apply(json);
             }
         };
     }
