@@ -17,7 +17,7 @@ import org.springframework.util.function.ThrowingConsumer;
  * <p>Unreadable messages and those of a failed batch are tried alone, under the superclass's rules for failures. Each is then
  * read again, because the handler may have changed the payload, as JPA does when it assigns an id.
  */
-final class BatchListener<T> extends PubSubListener implements BatchQueue.Listener {
+final class BatchListener<T> extends PubSubListener {
     private final Payloads<T> payloads;
     private final ThrowingConsumer<? super List<T>> handler;
     private final LeaseRuntime runtime;
@@ -28,7 +28,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
         this.payloads = payloads;
         this.handler = handler;
         this.runtime = LeaseRuntime.of(owner.context());
-        this.queue = new BatchQueue(maxSize, this, runtime);
+        this.queue = new BatchQueue(maxSize, this::accepts, this::handleAlone, this::handleTogether, runtime);
     }
 
     @Override
@@ -51,8 +51,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
         super.stop(whenStopped);
     }
 
-    @Override
-    public List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch) {
+    private List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch) {
         try {
             return handleGuarded(batch);
         } catch (NotHolderException refused) {

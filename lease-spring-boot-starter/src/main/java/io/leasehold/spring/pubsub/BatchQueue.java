@@ -13,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
@@ -25,19 +28,10 @@ import java.util.concurrent.Future;
  * other subscriptions.
  */
 final class BatchQueue {
-    interface Listener {
-        /** False if the message is to be nacked because of a stop. Doesn't block. */
-        boolean accepts(BasicAcknowledgeablePubsubMessage delivery);
-
-        /** Handles the message, and replies to it. */
-        void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
-
-        /** Returns the messages that it hasn't acknowledged. */
-        List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch);
-    }
-
     private final int maxSize;
-    private final Listener listener;
+    private final Predicate<BasicAcknowledgeablePubsubMessage> accepts;
+    private final Consumer<BasicAcknowledgeablePubsubMessage> handleAlone;
+    private final UnaryOperator<List<BasicAcknowledgeablePubsubMessage>> handleTogether;
     private final LeaseRuntime runtime;
     private final Map<Object, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
 
@@ -46,9 +40,23 @@ final class BatchQueue {
 
     private boolean hasWorker;
 
-    BatchQueue(int maxSize, Listener listener, LeaseRuntime runtime) {
+    /**
+     * Creates an empty queue.
+     *
+     * @param accepts false if the message is to be nacked because of a stop. Doesn't block
+     * @param handleAlone handles the message, and replies to it
+     * @param handleTogether returns the messages that it hasn't acknowledged
+     */
+    BatchQueue(
+            int maxSize,
+            Predicate<BasicAcknowledgeablePubsubMessage> accepts,
+            Consumer<BasicAcknowledgeablePubsubMessage> handleAlone,
+            UnaryOperator<List<BasicAcknowledgeablePubsubMessage>> handleTogether,
+            LeaseRuntime runtime) {
         this.maxSize = maxSize;
-        this.listener = listener;
+        this.accepts = accepts;
+        this.handleAlone = handleAlone;
+        this.handleTogether = handleTogether;
         this.runtime = runtime;
     }
 
@@ -86,11 +94,11 @@ final class BatchQueue {
         // As in a thread pool, an interrupt of one call must not fail the next.
         Thread.interrupted();
         if (batch.size() == 1) {
-            listener.handleAlone(batch.get(0));
+            handleAlone.accept(batch.get(0));
         } else if (!batch.isEmpty()) {
             List<BasicAcknowledgeablePubsubMessage> remaining = batch;
             try {
-                remaining = listener.handleTogether(batch);
+                remaining = handleTogether.apply(batch);
             } finally {
                 addSingles(remaining);
             }
@@ -127,7 +135,7 @@ final class BatchQueue {
 
     /** Returns true if it has nacked the message. A nack only queues a request, so it doesn't block. */
     private boolean nackUnlessAccepted(BasicAcknowledgeablePubsubMessage delivery) {
-        if (listener.accepts(delivery)) {
+        if (accepts.test(delivery)) {
             return false;
         }
         Future<Void> unused = delivery.nack();

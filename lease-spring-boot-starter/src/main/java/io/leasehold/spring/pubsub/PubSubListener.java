@@ -194,11 +194,11 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         handleAlone(delivery);
     }
 
-    public final boolean accepts(BasicAcknowledgeablePubsubMessage delivery) {
+    final boolean accepts(BasicAcknowledgeablePubsubMessage delivery) {
         return subscribed || (draining && !backsOff() && subscription.handlesDuringStop(delivery.getPubsubMessage()));
     }
 
-    public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
+    final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
