@@ -12,6 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Logs the failed messages of one container. Pub/Sub can deliver thousands in a second, so each minute has a few warnings for
@@ -35,22 +37,18 @@ final class FailureLog {
     }
 
     void add(String id, Throwable failure) {
-        String text = "Listener {} failed to handle the message {}, so Pub/Sub delivers it again";
-        if (shouldWarn(id, Causes.rootType(failure))) {
-            LOG.warn(text, listener, id, failure);
-        } else {
-            LOG.debug(text, listener, id, failure);
-        }
+        entry(id, Causes.rootType(failure), failure)
+                .log("Listener {} failed to handle the message {}, so Pub/Sub delivers it again", listener, id);
     }
 
     /** If each message then succeeds alone, only this entry shows why the listener is slow. */
     void addBatch(String firstId, int size, Throwable failure) {
-        String text = "Listener {} failed to handle a batch of {} messages, so it tries each one alone";
-        if (shouldWarn(firstId, "batches with " + Causes.rootType(failure))) {
-            LOG.warn(text, listener, size, failure);
-        } else {
-            LOG.debug(text, listener, size, failure);
-        }
+        entry(firstId, "batches with " + Causes.rootType(failure), failure)
+                .log("Listener {} failed to handle a batch of {} messages, so it tries each one alone", listener, size);
+    }
+
+    private LoggingEventBuilder entry(String id, String type, Throwable failure) {
+        return LOG.atLevel(shouldWarn(id, type) ? Level.WARN : Level.DEBUG).setCause(failure);
     }
 
     private synchronized boolean shouldWarn(String id, String type) {

@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.protobuf.ByteString;
 import com.google.pubsub.v1.PubsubMessage;
+import io.leasehold.TestClock;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -74,6 +75,21 @@ class LoggerNamesTest {
         assertThat(entries())
                 .containsExactly(
                         "WARN io.leasehold.spring.pubsub.JsonReaders", "DEBUG io.leasehold.spring.pubsub.LostElements");
+    }
+
+    @Test
+    void aRepeatedFailureGoesToTheContainersLoggerAtDebug() {
+        FailureLog log = new FailureLog("orders", TestClock.stopped().runtime(Runnable::run));
+        Exception failure = new IllegalStateException("out of tea");
+
+        log.add("id-1", failure);
+        log.add("id-1", failure);
+        log.addBatch("id-1", 2, failure);
+        log.addBatch("id-1", 2, failure);
+
+        String name = PubSubListenerContainer.class.getName();
+        assertThat(entries()).containsExactly("WARN " + name, "DEBUG " + name, "WARN " + name, "DEBUG " + name);
+        assertThat(events.list).extracting("throwableProxy.message").containsOnly("out of tea");
     }
 
     private List<String> entries() {
