@@ -123,17 +123,21 @@ final class JobPermits {
                         method);
                 await(CompletableFuture.anyOf(granted, ended));
             } else if (limited && nested && !granted.isDone() && !failsForOldSnapshot()) {
-                // The running job, the lease and the requests keep two thirds of the pool.
-                int allowed = ThreadTransaction.poolSize() / 3;
-                if (longWaits.getAndUpdate(count -> count < allowed ? count + 1 : count) < allowed) {
-                    try {
-                        await(runtime.either(granted, ended, NESTED_WAIT));
-                    } finally {
-                        longWaits.decrementAndGet();
-                    }
-                }
+                waitLongerIfPoolAllows(runtime, ended);
             }
             return granted.isDone() && term.isHeld();
+        }
+
+        private void waitLongerIfPoolAllows(LeaseRuntime runtime, CompletableFuture<Void> ended) {
+            // The running job, the lease and the requests keep two thirds of the pool.
+            int allowed = ThreadTransaction.poolSize() / 3;
+            if (longWaits.getAndUpdate(count -> count < allowed ? count + 1 : count) < allowed) {
+                try {
+                    await(runtime.either(granted, ended, NESTED_WAIT));
+                } finally {
+                    longWaits.decrementAndGet();
+                }
+            }
         }
 
         /**
