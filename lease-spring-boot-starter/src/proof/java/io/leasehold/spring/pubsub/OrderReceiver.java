@@ -1,4 +1,4 @@
-package io.leasehold.spring.integration;
+package io.leasehold.spring.pubsub;
 
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
@@ -6,7 +6,6 @@ import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.pubsub.OrderShop.Order;
 import io.leasehold.spring.pubsub.OrderShop.OrderStore;
-import io.leasehold.spring.pubsub.PubSubListenerContainer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;

@@ -1,4 +1,4 @@
-package io.leasehold.spring.integration;
+package io.leasehold.spring.pubsub;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
@@ -13,7 +13,6 @@ import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.leasehold.spring.pubsub.OrderShop;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,11 +1,10 @@
-package io.leasehold.spring.integration;
+package io.leasehold.spring.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.faults.FaultProxy;
-import io.leasehold.spring.integration.PubSubFeed.BadOrders;
-import io.leasehold.spring.pubsub.OrderShop;
+import io.leasehold.spring.pubsub.PubSubFeed.BadOrders;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;

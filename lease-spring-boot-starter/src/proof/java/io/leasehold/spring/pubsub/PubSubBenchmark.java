@@ -1,7 +1,7 @@
-package io.leasehold.spring.integration;
+package io.leasehold.spring.pubsub;
 
-import static io.leasehold.spring.integration.OrderLoad.PREFETCH;
-import static io.leasehold.spring.integration.OrderReceiver.BATCHES;
+import static io.leasehold.spring.pubsub.OrderLoad.PREFETCH;
+import static io.leasehold.spring.pubsub.OrderReceiver.BATCHES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,16 +9,12 @@ import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.jdbc.PostgresServer;
 import io.leasehold.memory.MemoryStores;
-import io.leasehold.spring.integration.OrderLoad.Result;
-import io.leasehold.spring.integration.PubSubFeed.BadOrders;
-import io.leasehold.spring.internal.runtime.Waits;
-import io.leasehold.spring.pubsub.OrderShop;
-import io.leasehold.spring.pubsub.PubSubListenerContainer;
+import io.leasehold.spring.pubsub.OrderLoad.Result;
+import io.leasehold.spring.pubsub.PubSubFeed.BadOrders;
 import io.leasehold.spring.support.PubSubClient;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.transaction.Database;
-import io.leasehold.store.LeaseStore;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -43,10 +39,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.util.function.ThrowingConsumer;
 
-/** Measures the throughput on Pub/Sub, a hand-over, and the cost of bad messages. Runs only when it is named: {@code -Dtest=PubSubBenchmark}. */
+/** Measures the throughput on Pub/Sub, and the cost of bad messages. Runs only when it is named: {@code -Dtest=PubSubBenchmark}. */
 class PubSubBenchmark {
     private static final int ROUNDS = Integer.getInteger("leasehold.bench.rounds", 5);
-    private static final int MESSAGES = 1500;
     private static final int WARM_UP_ROUNDS = 2;
 
     private record Round(Result own, Result baseline) {}
@@ -126,17 +121,6 @@ class PubSubBenchmark {
         }
     }
 
-    /** The baseline prefetches one message for each thread, so it has nothing to give back. */
-    @ParameterizedTest
-    @CsvSource({"ROLE, 4", "CONTAINER, 1000", "ROLE, 1000", "BINDING_NAME, 1000"})
-    void handOver(PubSubSetUp setUp, int prefetch) {
-        List<Long> millis = Stream.generate(() -> measure(setUp, prefetch))
-                .limit(ROUNDS)
-                .sorted()
-                .toList();
-        System.out.println("Hand-over in ms, " + setUp + ", prefetch " + prefetch + ": " + millis);
-    }
-
     /** A good message takes 2 ms. A bad one fails at once, and is redelivered without a limit. */
     @ParameterizedTest
     @CsvSource({"1000, 10000", "20, 1000"})
@@ -184,32 +168,6 @@ class PubSubBenchmark {
             await().until(() -> handled.get() == good);
             assertThat(leader.lease().requireEpoch()).isOne();
             return TimeUnit.SECONDS.toNanos(good) / (System.nanoTime() - begunNs);
-        }
-    }
-
-    private static long measure(PubSubSetUp setUp, int prefetch) {
-        LeaseStore store = MemoryStores.lease();
-        try (PubSubServer server = new PubSubServer();
-                MessagingInstance leader = setUp.start(server, store, PREFETCH + prefetch);
-                MessagingInstance standby = setUp.start(server, store)) {
-            CompletableFuture<Long> firstNs = new CompletableFuture<>();
-            leader.work().beforeStoring = () -> Waits.pollWhile(() -> true, Duration.ofMillis(200));
-            standby.work().beforeStoring = () -> firstNs.complete(System.nanoTime());
-            leader.work().proceed();
-            standby.work().proceed();
-            server.publish(MESSAGES);
-            await().until(() -> leader.work().begun.get() > 20);
-
-            long begunNs = System.nanoTime();
-            leader.replica().lease().stepDown();
-            long millis = TimeUnit.NANOSECONDS.toMillis(firstNs.join() - begunNs);
-
-            server.expireUnreceived();
-            await().until(() -> server.acknowledged().size() == MESSAGES);
-            assertThat(Stream.concat(leader.work().stored.stream(), standby.work().stored.stream()))
-                    .hasSize(MESSAGES)
-                    .doesNotHaveDuplicates();
-            return millis;
         }
     }
 }
