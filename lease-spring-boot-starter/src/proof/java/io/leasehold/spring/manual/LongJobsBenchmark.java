@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.manual.ReportingService.Step;
+import io.leasehold.spring.support.JavaProcess;
 import io.leasehold.spring.support.PubSubClient;
 import io.leasehold.spring.support.PubSubEmulator;
 import io.leasehold.spring.transaction.Database;
@@ -110,21 +111,8 @@ class LongJobsBenchmark {
 
     private Process start(Step step, String store, Path directory) throws IOException {
         Path log = Path.of("target", "long-jobs-" + step + "-" + store + "-" + processes.size() + ".log");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-Dspring.devtools.restart.enabled=false",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Program.class.getName(),
-                        step.name(),
-                        store,
-                        directory.toString(),
-                        database,
-                        "127.0.0.1:" + emulator.port())
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        Process process = JavaProcess.start(
+                Program.class, log, step.name(), store, directory.toString(), database, "127.0.0.1:" + emulator.port());
         processes.add(process);
         awaitThat(() -> !process.isAlive() || Files.readString(log).contains(Program.READY));
         assertThat(log).content().contains(Program.READY);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.Requirements;
 import io.leasehold.faults.FaultProxy;
 import io.leasehold.faults.Signals;
+import io.leasehold.spring.support.JavaProcess;
 import io.leasehold.spring.support.PubSubEmulator;
 import io.leasehold.spring.transaction.Database;
 import java.io.IOException;
@@ -190,26 +191,19 @@ class BatchFaultsTest {
     }
 
     private Process start(String name, String store, String url) throws IOException {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-Dspring.devtools.restart.enabled=false",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        OrderShop.class.getName(),
-                        "127.0.0.1:" + emulator.port(),
-                        url,
-                        "--lease.store=" + store,
-                        "--lease.file.path=" + directory.resolve("lease"),
-                        "--lease.ttl=12s",
-                        "--lease.renew-interval=1s",
-                        "--lease.drain-timeout=3s",
-                        "--spring.datasource.hikari.connection-timeout=1000",
-                        "--spring.datasource.hikari.connection-init-sql=set shop.instance = '" + name + "'",
-                        "--spring.cloud.gcp.pubsub.subscriber.max-duration-per-ack-extension=10")
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve(name).toFile())
-                .start();
+        Process process = JavaProcess.start(
+                OrderShop.class,
+                directory.resolve(name),
+                "127.0.0.1:" + emulator.port(),
+                url,
+                "--lease.store=" + store,
+                "--lease.file.path=" + directory.resolve("lease"),
+                "--lease.ttl=12s",
+                "--lease.renew-interval=1s",
+                "--lease.drain-timeout=3s",
+                "--spring.datasource.hikari.connection-timeout=1000",
+                "--spring.datasource.hikari.connection-init-sql=set shop.instance = '" + name + "'",
+                "--spring.cloud.gcp.pubsub.subscriber.max-duration-per-ack-extension=10");
         processes.add(process);
         return process;
     }
