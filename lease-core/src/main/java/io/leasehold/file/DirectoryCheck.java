@@ -164,7 +164,8 @@ final class DirectoryCheck {
         requireSupported();
         Path parent = path.getParent();
         if (parent == null) {
-            throw unsuitable("is the root of a file system", "Name a directory below it.", null);
+            throw unsuitable(
+                    "is the root of a file system", "Name a directory below it." + ChangeAdvice.KEEP_IF_IN_USE, null);
         }
         if (!Files.isDirectory(parent)) {
             requireReachable();
@@ -215,7 +216,8 @@ final class DirectoryCheck {
             return unsuitable("cannot be used: " + wrong.problem(), wrong.action(), e);
         }
         if (e instanceof FileSystemException failed && isTooLong(String.valueOf(failed.getFile()))) {
-            return unsuitable("is too long for the file system", "Choose a shorter path.", e);
+            return unsuitable(
+                    "is too long for the file system", "Choose a shorter path." + ChangeAdvice.KEEP_IF_IN_USE, e);
         }
         return files.isReadOnly(path) ? unsuitable("is on a read-only file system", "Mount it writable.", e) : null;
     }

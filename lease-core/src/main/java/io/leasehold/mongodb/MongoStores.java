@@ -7,6 +7,7 @@ import com.mongodb.WriteConcern;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.ConditionalLeaseStore;
 import io.leasehold.store.LeaseConfigurationException;
@@ -78,7 +79,8 @@ public final class MongoStores {
         }
 
         private static LeaseConfigurationException invalid(String option, String name, String rule) {
-            return LeaseConfigurationException.ofSetting(option, "'" + name + "'", rule, "Choose another name.");
+            return LeaseConfigurationException.ofSetting(
+                    option, "'" + name + "'", rule, "Choose another name." + ChangeAdvice.KEEP_IF_IN_USE);
         }
     }
 

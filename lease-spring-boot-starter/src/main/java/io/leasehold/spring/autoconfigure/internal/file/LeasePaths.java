@@ -101,7 +101,8 @@ final class LeasePaths {
         if (isLeaseSet() && real(state).equals(real(lease()))) {
             throw new LeaseConfigurationException(
                     stateProperty() + " and " + leaseProperty() + " are the same directory, " + real(state) + ".",
-                    "Set " + stateProperty() + " to a directory of its own, or leave it out.");
+                    "Set " + stateProperty() + " to a directory of its own, or leave it out."
+                            + ChangeAdvice.KEEP_IF_IN_USE);
         }
         return state;
     }

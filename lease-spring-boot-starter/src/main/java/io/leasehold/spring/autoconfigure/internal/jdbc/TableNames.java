@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
@@ -24,7 +25,7 @@ public record TableNames(String leases, String states) {
             throw new LeaseConfigurationException(
                     "lease.jdbc.table is '" + leases + "' and lease.jdbc.state-table is '" + states + "': "
                             + e.getMessage() + ".",
-                    "Set them to two plain names, such as lease and lease_state.",
+                    "Set them to two plain names, such as lease and lease_state." + ChangeAdvice.KEEP_IF_IN_USE,
                     e);
         }
     }

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure.internal.mongodb;
 
 import com.mongodb.client.MongoClient;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.mongodb.MongoStores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
@@ -65,7 +66,7 @@ public final class MongoStoreFactory extends ServerStoreFactory {
             boolean inherited = !ownDatabase && "database".equals(e.setting());
             throw new LeaseConfigurationException(
                     (inherited ? "The application's MongoDB " : "lease.mongodb.") + e.problem(),
-                    "Set lease.mongodb." + e.setting() + " to another name.");
+                    "Set lease.mongodb." + e.setting() + " to another name." + ChangeAdvice.KEEP_IF_IN_USE);
         }
     }
 

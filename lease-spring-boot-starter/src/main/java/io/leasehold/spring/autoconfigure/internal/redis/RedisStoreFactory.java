@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure.internal.redis;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.redis.RedisStores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
@@ -43,7 +44,8 @@ public final class RedisStoreFactory extends ServerStoreFactory {
         if (prefix.contains("{") || prefix.contains("}")) {
             throw new LeaseConfigurationException(
                     "lease.redis.key-prefix is '" + prefix + "', but it must not contain braces.",
-                    "Remove the braces. The store puts braces around the lease's name, which follows the prefix.");
+                    "Remove the braces. The store puts braces around the lease's name, which follows the prefix."
+                            + ChangeAdvice.KEEP_IF_IN_USE);
         }
         return stores.computeIfAbsent(
                 new RedisStores.Options(prefix, timeout(settings)),

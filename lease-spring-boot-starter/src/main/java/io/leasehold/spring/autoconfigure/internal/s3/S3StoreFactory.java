@@ -78,7 +78,7 @@ public final class S3StoreFactory extends ServerStoreFactory {
             throw new LeaseConfigurationException(
                     "lease.s3." + e.getMessage() + ".",
                     "Set lease.s3.bucket to the name of a bucket in one region, and lease.s3.prefix to a path such as "
-                            + S3Stores.Options.DEFAULT_PREFIX + ".",
+                            + S3Stores.Options.DEFAULT_PREFIX + "." + ChangeAdvice.KEEP_IF_IN_USE,
                     e);
         }
     }
