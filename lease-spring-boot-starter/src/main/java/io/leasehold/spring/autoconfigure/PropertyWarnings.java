@@ -1,6 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import io.leasehold.internal.ChangeAdvice;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +99,7 @@ final class PropertyWarnings {
                 .findFirst()
                 .ifPresent(mistake -> LOG.warn(
                         "{} is '{}', which {}. Instances with the intended value don't share this lease or its state."
-                                + " Correct it, which counts as a move." + ChangeAdvice.BEFORE_A_MOVE,
+                                + " Correct it, unless the lease is in use with this value. To move such a lease, follow recovery.md.",
                         printable(subject),
                         printable(value),
                         mistake.description()));

@@ -197,7 +197,7 @@ class PropertySpellingTest {
         assertThat(warnings(output))
                 .singleElement()
                 .asString()
-                .contains(key, cause, "Correct it, which counts as a move. Before you move a lease in use");
+                .contains(key, cause, "Correct it, unless the lease is in use with this value");
     }
 
     @ParameterizedTest
