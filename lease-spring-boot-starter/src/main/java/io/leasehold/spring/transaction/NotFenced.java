@@ -1,21 +1,18 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.internal.ChangeAdvice;
-import org.springframework.util.StringUtils;
-
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
     NO_DATABASE(
-            "the state is not in the transaction's database. Keep the lease and its state there (lease.store=jdbc or mongodb)."
-                    + ChangeAdvice.BEFORE_A_MOVE),
+            "the state is not in the transaction's database. For a new lease, set lease.store=jdbc or mongodb, and no lease.state property."
+                    + NotFenced.IN_USE),
     IN_TEST("that is expected in a test, which keeps the state in memory"),
     OTHER_CLIENT(
-            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. Keep the lease and its state there (lease.store=mongodb), and use the primary MongoClient bean for both."
-                    + ChangeAdvice.BEFORE_A_MOVE),
+            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. For a new lease, set lease.store=mongodb and no lease.state property, and use the primary MongoClient bean for both."
+                    + NotFenced.IN_USE),
     OTHER_DATABASE(
             "the transaction's connection can't update the state table. Grant select and update on it, and name its current"
                     + " schema in lease.jdbc.state-table. If it is in another database, move it (lease.jdbc.data-source)."
-                    + ChangeAdvice.BEFORE_A_MOVE),
+                    + NotFenced.IN_USE),
     NO_CONNECTION(
             "the transaction manager exposes no JDBC connection. A state in a SQL database needs a JDBC, JPA or JTA transaction"),
     REACTIVE(
@@ -43,11 +40,14 @@ enum NotFenced {
             "MongoDB is a standalone server, so every transaction fails. Transactions need a replica set, which may have a single"
                     + " member. Start mongod with --replSet, and run rs.initiate()");
 
+    /** No instance can detect most changes of a lease's store. */
+    private static final String IN_USE =
+            " For a lease in use, follow recovery.md: a rolling update can have two leaders";
+
     private final String reason;
 
     NotFenced(String reason) {
-        // The callers continue the sentence.
-        this.reason = StringUtils.trimTrailingCharacter(reason, '.');
+        this.reason = reason;
     }
 
     String reason() {

@@ -218,7 +218,7 @@ class FencingCheckTest {
 
         assertThat(log)
                 .containsPattern("WARN.*kept in memory and lost")
-                .containsPattern("WARN.*is not fenced.*Keep the lease and its state there");
+                .containsPattern("WARN.*is not fenced.*For a new lease, set lease.store=jdbc.*two leaders");
     }
 
     @Test

@@ -374,7 +374,7 @@ class LeaseTransactionsTest {
                         leader.state().commit("last", "1");
                         assertThat(leader.state().get("last")).contains("1");
                         assertThat(files.snapshot()).isEmpty();
-                        assertThatThrownBy(leader.state()::fence).hasMessageContaining("lease.state.store=jdbc");
+                        assertThatThrownBy(leader.state()::fence).hasMessageContaining("set lease.store=jdbc");
                     });
                     assertThat(files.snapshot()).isEqualTo(Map.of("last", "1"));
                     leader.transaction().executeWithoutResult(transaction -> {
