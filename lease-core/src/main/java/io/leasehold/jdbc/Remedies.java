@@ -48,9 +48,9 @@ final class Remedies {
     String of(SQLException failure) {
         return switch (SqlFailure.of(failure)) {
             case NO_TABLE ->
-                "There is no table " + table + " that this user can see. For a new lease, set"
+                "There is no table " + table + " that this user can see. For a new lease or a planned move, set"
                         + " lease.jdbc.initialize-schema=always (with spring-boot-starter-jdbc), or run the jar's script"
-                        + " io/leasehold/jdbc/schema-<database>.sql. For a lease in use, follow recovery.md: new tables can repeat work."
+                        + " io/leasehold/jdbc/schema-<database>.sql. Otherwise follow recovery.md: new tables can repeat work."
                         + " In a test, use @LeaseTest.";
             case OTHER_COLUMNS ->
                 isFormat1.getAsBoolean()

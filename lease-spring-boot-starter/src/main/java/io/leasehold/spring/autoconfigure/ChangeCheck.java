@@ -133,9 +133,9 @@ record ChangeCheck(
 
     private static void warnOfEmptyState(String name, Former former) {
         LOG.warn(
-                "Lease {} is new, and no checkpoints are copied from {}. If it had any, import them now (recovery.md). To"
+                "Lease {} is new, and no checkpoints are copied from {}. If you are moving the state, import it now. To"
                         + " go back instead, stop all instances first, because a rolling update would have two leaders. {} to keep"
-                        + " that lease. Any work done under the new lease is then repeated.",
+                        + " that lease. Any work done under the new lease is then repeated. See deployments.md.",
                 name,
                 former.description,
                 former.remedy);

@@ -219,7 +219,7 @@ class ConfigurationChangesTest {
         switch (change.outcome) {
             case SAFE -> {
                 assertTakesOver(old, instances.start(change.store, change.after));
-                assertThat(log).doesNotContain("recovery.md", "exists twice");
+                assertThat(log).doesNotContain("recovery.md", "deployments.md", "exists twice");
             }
             case REFUSED -> {
                 Throwable refusal = assertThatThrownBy(() -> instances.start(change.store, change.after))
