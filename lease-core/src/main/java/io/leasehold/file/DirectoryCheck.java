@@ -125,7 +125,7 @@ final class DirectoryCheck {
                     path + " has no marker, but holds " + others.get(0)
                             + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : ""),
                     "Use an empty directory." + ChangeAdvice.KEEP_IF_IN_USE
-                            + " If this is the right one and its marker was lost, write " + marker
+                            + " If this is the right directory and its marker was lost, write " + marker
                             + " into " + path.resolve(EpochDirectory.MARKER) + ".",
                     null);
         }

@@ -156,7 +156,7 @@ public final class StoreValidator {
         String lease =
                 "empty the field 'state' in the lease at " + candidate.store().location();
         return LeaseMemory.isOfFiles(found.leaseId()) && found.epoch() > 0
-                ? lease + ", in term-" + found.epoch() + ".json (format 1: " + found.epoch() + ".json)."
+                ? lease + ", in term-" + found.epoch() + ".json (named " + found.epoch() + ".json in format 1)."
                 : lease + ".";
     }
 

@@ -61,8 +61,8 @@ record ChangeCheck(
                 throw new LeaseConfigurationException(
                         conflict(name, former),
                         former.remedy
-                                + " to keep that lease. Other work needs another lease name. A killed instance holds its lease"
-                                + " for a ttl." + ChangeAdvice.BEFORE_A_MOVE);
+                                + " to keep that lease. Other work needs another lease name. If the holder was killed,"
+                                + " wait for a ttl." + ChangeAdvice.BEFORE_A_MOVE);
             } else if (former.holder != null) {
                 warnOfConflict(name, former);
             } else if (isNew) {

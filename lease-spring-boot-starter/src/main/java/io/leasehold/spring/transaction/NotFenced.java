@@ -3,11 +3,11 @@ package io.leasehold.spring.transaction;
 /** Why a transaction can't be fenced, and the remedy. */
 enum NotFenced {
     NO_DATABASE(
-            "the state is not in the transaction's database. For a new lease, set lease.store=jdbc or mongodb, and no lease.state property."
+            "the state is not in the transaction's database. For a new lease, set lease.store=jdbc or mongodb, and leave lease.state.* unset."
                     + NotFenced.IN_USE),
     IN_TEST("that is expected in a test, which keeps the state in memory"),
     OTHER_CLIENT(
-            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. For a new lease, set lease.store=mongodb and no lease.state property, and use the primary MongoClient bean for both."
+            "the state is not in MongoDB, or the MongoTransactionManager uses another MongoClient. For a new lease, set lease.store=mongodb, leave lease.state.* unset, and use the primary MongoClient bean for both."
                     + NotFenced.IN_USE),
     OTHER_DATABASE(
             "the transaction's connection can't update the state table. Grant select and update on it, and name its current"

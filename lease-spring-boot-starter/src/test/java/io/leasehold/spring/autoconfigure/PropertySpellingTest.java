@@ -197,7 +197,7 @@ class PropertySpellingTest {
         assertThat(warnings(output))
                 .singleElement()
                 .asString()
-                .contains(key, cause, "Correct it, unless the lease is in use with this value");
+                .contains(key, cause, "Correct the value, unless a lease in use already has it");
     }
 
     @ParameterizedTest

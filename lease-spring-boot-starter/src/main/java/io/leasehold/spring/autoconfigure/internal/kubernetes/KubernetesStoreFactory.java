@@ -126,7 +126,7 @@ public final class KubernetesStoreFactory extends ServerStoreFactory {
                             + ", but several leases cannot share one object.",
                     "Remove lease.kubernetes.name. If the lease is in use, also name it '" + objectName + "' in "
                             + (namedLeases ? "lease.leases" : "lease.name")
-                            + ", or old and new instances would both lead. That moves a state in another store."
+                            + ", or old and new instances would both lead. If its state is in another store, the new name moves that state."
                             + ChangeAdvice.BEFORE_A_MOVE);
         }
         return objectName;
