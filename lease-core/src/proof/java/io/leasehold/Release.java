@@ -20,7 +20,9 @@ public enum Release {
     /** The first that refuses a change of configuration that would split a lease. It writes format 2. */
     CHANGE_CHECKS("0ef3d90"),
     /** The first with batches of Pub/Sub messages. It writes format 2. */
-    BATCHES("f6ee733");
+    BATCHES("f6ee733"),
+    /** The first whose hand-over waits for a listener that has called a running job. It writes format 2. */
+    WAITING_CALLS("5dc533f");
 
     private final String commit;
 
