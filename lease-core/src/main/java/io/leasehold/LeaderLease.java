@@ -193,7 +193,7 @@ public final class LeaderLease implements AutoCloseable {
             stateStore.check();
             Map<String, String> unused = stateStore.snapshot();
         }
-        LeaseMemory fresh = new LeaseMemory(settings.ttl());
+        LeaseMemory fresh = memory.fresh(settings.ttl());
         new StoreValidator(new Candidate(settings, firstHolder, leaseStore, stateStore, scheduler.clock(), fresh))
                 .check();
     }

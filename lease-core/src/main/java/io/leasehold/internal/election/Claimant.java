@@ -79,7 +79,8 @@ final class Claimant {
         if (!write(found, record, observation)) {
             return new Next.Stay(candidate.retryDelayNs());
         }
-        if (record.state().compareTo(candidate.memory().newestState()) < 0) {
+        if (candidate.memory().hasCheckpoints()
+                && record.state().compareTo(candidate.memory().newestState()) < 0) {
             logLostWrites(record);
         }
         retryAtNs = begun.monotonicNs();

@@ -33,6 +33,7 @@ public final class LeaseMemory {
 
     private @Nullable Long offeredAtNs;
     private boolean onlyWatches;
+    private boolean hasCheckpoints = true;
     private boolean othersFirst;
     private boolean usesHeadStarts;
 
@@ -100,6 +101,22 @@ public final class LeaseMemory {
 
     synchronized boolean onlyWatches() {
         return onlyWatches;
+    }
+
+    /** Declares that the state has no checkpoints, so that a term may begin although it is lost or old. */
+    public synchronized void expectNoCheckpoints() {
+        hasCheckpoints = false;
+    }
+
+    synchronized boolean hasCheckpoints() {
+        return hasCheckpoints;
+    }
+
+    /** The memory of a process that has just started, for a check of the stores. */
+    public synchronized LeaseMemory fresh(Duration ownTtl) {
+        LeaseMemory fresh = new LeaseMemory(ownTtl);
+        fresh.hasCheckpoints = hasCheckpoints;
+        return fresh;
     }
 
     synchronized Duration remainingRest(LeaseClock clock) {

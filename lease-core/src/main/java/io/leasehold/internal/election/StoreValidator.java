@@ -142,7 +142,7 @@ public final class StoreValidator {
             // A database that has lost its last checkpoints has also lost the work that was committed with them.
             return head.newest();
         }
-        if (head.newest().compareTo(named) < 0) {
+        if (head.newest().compareTo(named) < 0 && memory.hasCheckpoints()) {
             loss = "The state at " + states.location() + " was lost, or is an old one: it "
                     + (head.newest().equals(StateVersion.NONE) ? "is empty" : "ends with write " + head.newest())
                     + ", but the last leader had reached write " + named + ". No instance leads until it is restored."

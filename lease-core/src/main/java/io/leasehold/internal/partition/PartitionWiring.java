@@ -7,6 +7,7 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus;
 import io.leasehold.internal.Accessor;
 import io.leasehold.internal.RunningCalls;
+import io.leasehold.internal.election.LeaseMemory;
 import io.leasehold.internal.election.Scheduler;
 import io.leasehold.internal.partition.member.ConfiguredMemberStore;
 import io.leasehold.internal.partition.member.MemberState.Member;
@@ -52,6 +53,7 @@ public final class PartitionWiring {
     private volatile Scheduler scheduler = Scheduler.SHARED;
     private Supplier<String> note = () -> "";
     private boolean isHint;
+    private volatile boolean hasCheckpoints = true;
     private Consumer<LeaderLease> preparation = lease -> {};
     private Transactions transactions = Transactions.NONE;
     private boolean logsOwnership = true;
@@ -115,8 +117,19 @@ public final class PartitionWiring {
         isHint = true;
     }
 
+    /** Declares that the partitions have no checkpoints, so that a member lease is claimed although its state is lost or old. */
+    public void expectNoCheckpoints() {
+        hasCheckpoints = false;
+    }
+
+    private void declareCheckpoints(LeaderLease member) {
+        if (!hasCheckpoints) {
+            LeaseMemory.ACCESSOR.get(member).expectNoCheckpoints();
+        }
+    }
+
     public void check() throws LeaseStoreException {
-        try (ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, lease -> {})) {
+        try (ConfiguredMemberStore store = new ConfiguredMemberStore(settings, stores, this::declareCheckpoints)) {
             store.check();
         }
     }
@@ -131,6 +144,7 @@ public final class PartitionWiring {
         Consumer<LeaderLease> defaults = lease -> {
             lease.joinTransactions(known);
             lease.logWarningsOnly();
+            declareCheckpoints(lease);
         };
         ConfiguredMemberStore store = new ConfiguredMemberStore(
                 settings, stores, defaults.andThen(preparation).andThen(elections::add));

@@ -152,6 +152,7 @@ final class Leases {
         Partitions.Handler handler = shared.size() == 1 ? new Partitions.Handler() {} : new LeaseSpread(shared);
         Partitions partitions = partitions(settings, shared.size(), first, handler);
         PartitionWiring.of(partitions).useAsHint();
+        PartitionWiring.of(partitions).expectNoCheckpoints();
         return new KnownInstances(partitions, shared, context);
     }
 

@@ -38,7 +38,7 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     private volatile boolean closed;
     private @Nullable Boolean offersRecords;
 
-    /** @param preparation called for each member lease before it is started */
+    /** @param preparation called for each member lease before it is started or checked */
     public ConfiguredMemberStore(
             LeaseSettings settings, Function<LeaseSettings, Stores> stores, Consumer<LeaderLease> preparation) {
         this.settings = settings;
@@ -52,7 +52,9 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
         boolean used = true;
         for (int number = 0; used; number++) {
             Stores opened = storesOf(number);
-            new LeaderLease(settingsOf(number), opened.lease(), opened.state()).check();
+            LeaderLease lease = new LeaderLease(settingsOf(number), opened.lease(), opened.state());
+            preparation.accept(lease);
+            lease.check();
             used = number <= listed || opened.lease().read().epoch() > 0;
         }
     }
