@@ -2,6 +2,7 @@ package io.leasehold.file;
 
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
+import io.leasehold.internal.json.TermContents;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
@@ -11,7 +12,6 @@ import io.leasehold.store.PreparedWrite.Finding;
 import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -255,7 +255,7 @@ public final class FileLeaseStore implements LeaseStore {
 
     private LeaseSnapshot snapshot(@Nullable String id, long epoch, byte[] contents) throws IOException {
         long identity = directory.identity();
-        String text = text(contents, identity);
+        String text = TermContents.of(contents, identity);
         try {
             Json.requireWhole(contents, FILE_LIMIT);
             LeaseRecord record = Json.readLease(contents, epoch, identity);
@@ -337,11 +337,6 @@ public final class FileLeaseStore implements LeaseStore {
     /** Returns an epoch's contents in the form of {@link LeaseSnapshot#contents()}, or empty if its file is missing. */
     private String contents(long epoch) throws IOException {
         byte[] contents = epoch == 0 ? null : directory.read(epoch, FILE_LIMIT);
-        return contents == null ? "" : text(contents, directory.identity());
-    }
-
-    /** Encodes the bytes without loss and appends the inode, so that equal texts mean that nothing has changed. */
-    private static String text(byte[] contents, long identity) {
-        return new String(contents, StandardCharsets.ISO_8859_1) + " " + identity;
+        return contents == null ? "" : TermContents.of(contents, directory.identity());
     }
 }

@@ -3,6 +3,7 @@ package io.leasehold.internal.election;
 import io.leasehold.internal.Accessor;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.json.Json.Marker;
+import io.leasehold.internal.json.TermContents;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
@@ -157,7 +158,7 @@ public final class LeaseMemory {
         if (snapshot.ttl().compareTo(longestTtl) > 0) {
             longestTtl = snapshot.ttl();
         }
-        LeaseRecord record = snapshot.record();
+        LeaseRecord record = TermContents.recordEvenIfCopied(snapshot);
         if (record != null
                 && (record.state().equals(StateVersion.NONE) || record.state().compareTo(newestState) > 0)) {
             newestState = record.state();

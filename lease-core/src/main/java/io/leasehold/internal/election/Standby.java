@@ -3,6 +3,7 @@ package io.leasehold.internal.election;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashMonitor;
+import io.leasehold.internal.json.TermContents;
 import io.leasehold.internal.term.TermHistory;
 import io.leasehold.state.StateHead;
 import io.leasehold.store.LeaseRecord;
@@ -130,8 +131,8 @@ final class Standby {
             sawChange = seen != null;
             deferredAtNs = null;
         }
-        LeaseRecord before = seen == null ? null : seen.record();
-        LeaseRecord record = found.record();
+        LeaseRecord before = seen == null ? null : TermContents.recordEvenIfCopied(seen);
+        LeaseRecord record = TermContents.recordEvenIfCopied(found);
         seen = found;
         crashes.observe(found, seenAtNs);
         highestKnown = Math.max(highestKnown, found.epoch());

@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.internal.election.UncontestedStore;
+import io.leasehold.internal.json.TermContents;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateStore;
@@ -56,7 +57,7 @@ final class SingleInstanceStore implements UncontestedStore {
 
     /** Returns null if the lease is unused, released, or expired by the wall clock. */
     static @Nullable String liveHolder(LeaseSnapshot lease, Instant now) {
-        LeaseRecord record = lease.record();
+        LeaseRecord record = TermContents.recordEvenIfCopied(lease);
         return record != null && !record.released() && record.expiresAt().isAfter(now) ? record.holder() : null;
     }
 
