@@ -13,5 +13,10 @@ public final class ChangeAdvice {
     public static final String BEFORE_A_DELETION =
             " To delete it instead, follow recovery.md: all work then runs again.";
 
+    /** Follows the report of a term that has begun without its checkpoints. */
+    public static final String AFTER_A_LOSS =
+            " Work may be repeated or skipped. To go back to the checkpoints, follow lease-core/docs/recovery.md: copying"
+                    + " them in now has no effect.";
+
     private ChangeAdvice() {}
 }

@@ -5,11 +5,13 @@ import io.leasehold.LeaseObserver.Operation;
 import io.leasehold.LeaseObserver.Outcome;
 import io.leasehold.LeaseObserver.Scope;
 import io.leasehold.SurrenderReason;
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashMonitor;
+import io.leasehold.internal.json.TermContents;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.internal.term.TermHistory;
@@ -79,9 +81,8 @@ final class Claimant {
         if (!write(found, record, observation)) {
             return new Next.Stay(candidate.retryDelayNs());
         }
-        if (candidate.memory().hasCheckpoints()
-                && record.state().compareTo(candidate.memory().newestState()) < 0) {
-            logLostWrites(record);
+        if (candidate.stateStore() != null && candidate.memory().hasCheckpoints()) {
+            logLostWrites(found, record);
         }
         retryAtNs = begun.monotonicNs();
         return new Next.Claimed(new Claim(record, found, begun, claimable.changeSeenAtNs(), observation));
@@ -291,14 +292,24 @@ final class Claimant {
                         : "");
     }
 
-    private void logLostWrites(LeaseRecord claim) {
-        if (claim.state().equals(StateVersion.NONE)) {
+    private void logLostWrites(LeaseSnapshot found, LeaseRecord claim) {
+        boolean isEmpty = claim.state().equals(StateVersion.NONE);
+        boolean isOlder = claim.state().compareTo(candidate.memory().newestState()) < 0;
+        if (isOlder && isEmpty) {
             LOG.error(
                     "Lease {}: the lease at {} and its state were both lost. Epoch {} begins without checkpoints",
                     name,
                     candidate.store().location(),
                     claim.epoch());
-        } else {
+        } else if (isEmpty && found.epoch() > 0 && TermContents.recordEvenIfCopied(found) == null) {
+            LOG.error(
+                    "Lease {}: the lease at {} is damaged, and its state is empty. Epoch {} begins without the"
+                            + " checkpoints of earlier terms.{}",
+                    name,
+                    candidate.store().location(),
+                    claim.epoch(),
+                    ChangeAdvice.AFTER_A_LOSS);
+        } else if (isOlder) {
             LOG.warn(
                     "Lease {}: the database has lost its last writes. Epoch {} resumes at write {} of the state, not at {}",
                     name,

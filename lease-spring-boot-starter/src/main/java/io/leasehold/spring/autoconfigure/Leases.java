@@ -81,7 +81,7 @@ final class Leases {
             LOG.info(
                     "Lease {}: lease.store is none, so this instance always leads, without an election",
                     settings.name());
-            store = new SingleInstanceStore(leases, states, LeaseRuntime.of(context));
+            store = new SingleInstanceStore(leases, states, true, LeaseRuntime.of(context));
         }
         return new LeaderLease(settings, store, states);
     }
@@ -184,6 +184,7 @@ final class Leases {
     private Partitions partitions(
             LeaseSettings shared, int count, Partitions.Stores first, Partitions.Handler handler) {
         Supplier<Partitions.Stores> firstStores = firstStores(shared.named(shared.name() + FIRST_SUFFIX), first);
+        boolean hasCheckpoints = properties.isPartitioned(shared.name());
         Partitions partitions = new Partitions(
                 shared,
                 count,
@@ -194,7 +195,8 @@ final class Leases {
                             : furtherStores(settings);
                     return properties.store() == Store.NONE
                             ? new Partitions.Stores(
-                                    new SingleInstanceStore(own.lease(), own.state(), LeaseRuntime.of(context)),
+                                    new SingleInstanceStore(
+                                            own.lease(), own.state(), hasCheckpoints, LeaseRuntime.of(context)),
                                     own.state())
                             : own;
                 },

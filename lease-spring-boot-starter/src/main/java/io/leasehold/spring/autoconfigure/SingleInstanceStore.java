@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.election.UncontestedStore;
 import io.leasehold.internal.json.TermContents;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
@@ -9,10 +10,13 @@ import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import io.leasehold.store.StateVersion;
 import io.leasehold.store.WriteOutcome;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The lease store for {@code lease.store=none}, which assumes that this process is the only instance. Terms are kept in
@@ -23,14 +27,23 @@ import org.jspecify.annotations.Nullable;
  * fenced. It also still belongs to the lease if the election is turned on again.
  */
 final class SingleInstanceStore implements UncontestedStore {
+    private static final Logger LOG = LoggerFactory.getLogger(SingleInstanceStore.class);
+
     private final LeaseStore configured;
     private final @Nullable StateStore states;
     private final LeaseRuntime runtime;
+    private final boolean hasCheckpoints;
     private @Nullable LeaseSnapshot own;
 
-    SingleInstanceStore(LeaseStore configured, @Nullable StateStore states, LeaseRuntime runtime) {
+    /** Whether the last read has found that the state lacks writes of the configured store's leaders. */
+    private boolean isStateLost;
+
+    /** @param hasCheckpoints false for a member lease of {@code lease.spread} */
+    SingleInstanceStore(
+            LeaseStore configured, @Nullable StateStore states, boolean hasCheckpoints, LeaseRuntime runtime) {
         this.configured = configured;
         this.states = states;
+        this.hasCheckpoints = hasCheckpoints;
         this.runtime = runtime;
     }
 
@@ -49,10 +62,21 @@ final class SingleInstanceStore implements UncontestedStore {
         LeaseSnapshot found = configured.read();
         requireNoLiveLeader(found);
         StateHead head = states == null ? StateHead.NONE : states.head();
+        isStateLost = hasCheckpoints && states != null && lacksWritesOf(found, head.newest(), states.isTransactional());
         // An in-memory lease store loses its id at a restart, so take the id from the state.
         String id = isInMemory(configured) && head.leaseId() != null ? head.leaseId() : found.leaseId();
         long epoch = Math.max(found.epoch(), head.epoch());
         return epoch == 0 ? LeaseSnapshot.empty(id) : free(id, epoch);
+    }
+
+    /** An older state in a database is right, because the application's rows have gone back with it. */
+    private static boolean lacksWritesOf(LeaseSnapshot lease, StateVersion state, boolean isTransactional) {
+        LeaseRecord record = TermContents.recordEvenIfCopied(lease);
+        boolean isEmpty = state.equals(StateVersion.NONE);
+        if (record == null) {
+            return lease.epoch() > 0 && isEmpty;
+        }
+        return state.compareTo(record.state()) < 0 && (isEmpty || !isTransactional);
     }
 
     /** Returns null if the lease is unused, released, or expired by the wall clock. */
@@ -87,6 +111,15 @@ final class SingleInstanceStore implements UncontestedStore {
 
     @Override
     public synchronized WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) {
+        if (own == null && isStateLost && states != null) {
+            LOG.error(
+                    "The state at {} lacks the last checkpoints of the lease at {}. Epoch {} begins without them, because"
+                            + " lease.store is none.{}",
+                    states.location(),
+                    configured.location(),
+                    next.epoch(),
+                    ChangeAdvice.AFTER_A_LOSS);
+        }
         own = new LeaseSnapshot(expected.leaseId(), next.epoch(), next.toString(), next, next.ttl());
         return WriteOutcome.CONFIRMED;
     }

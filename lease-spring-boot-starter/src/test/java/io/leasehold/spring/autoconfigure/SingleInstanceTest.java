@@ -175,7 +175,7 @@ class SingleInstanceTest {
 
     @Test
     void aTermThatIsOverIsFreeAtOnce() throws LeaseStoreException {
-        SingleInstanceStore store = new SingleInstanceStore(MemoryStores.lease(), null, LeaseRuntime.SYSTEM);
+        SingleInstanceStore store = new SingleInstanceStore(MemoryStores.lease(), null, true, LeaseRuntime.SYSTEM);
         Instant over = Instant.now().minusSeconds(1);
         store.replace(store.read(), new LeaseRecord("a", "c", 7, 1, Duration.ofSeconds(30), over, false));
 
