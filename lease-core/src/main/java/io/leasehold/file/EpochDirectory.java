@@ -106,7 +106,7 @@ final class EpochDirectory {
         if (ofPartition) {
             new DirectoryCheck(parent(), files, create).requireCreated();
         }
-        new DirectoryCheck(path, files, create).requireUsable(this, mount());
+        new DirectoryCheck(path, files, create || ofPartition).requireUsable(this, mount());
     }
 
     @Nullable
@@ -278,10 +278,9 @@ final class EpochDirectory {
     /** Creates the directory marker unless it exists. Refuses a directory that isn't empty. */
     void createMarker(String id, boolean createDirectory) throws IOException {
         if (ofPartition) {
-            files.createDirectory(parent());
-            syncParent(parent());
+            requireParent(createDirectory);
         }
-        if (createDirectory) {
+        if (createDirectory || ofPartition) {
             files.createDirectory(path);
             syncParent(path);
         }
@@ -292,6 +291,23 @@ final class EpochDirectory {
         new DirectoryCheck(path, files, createDirectory).requireEmpty(names, example(id));
         whole.create(0, path.resolve(MARKER), Json.write(new Marker(kind.text, leaseName, id)));
         files.sync(path);
+    }
+
+    /** The partitions' common directory shows that the volume is mounted, so a partition may always be added to it. */
+    private void requireParent(boolean create) throws IOException {
+        if (create) {
+            files.createDirectory(parent());
+            syncParent(parent());
+            return;
+        }
+        try {
+            long unused = files.identity(parent());
+        } catch (NoSuchFileException e) {
+            throw new WrongDirectoryException(
+                    parent() + " does not exist, and automatic creation is disabled (lease.file.create=false)",
+                    "Mount the volume, or restore the directory. Create it only if its checkpoints are lost for good.",
+                    e);
+        }
     }
 
     private Path parent() {

@@ -102,9 +102,13 @@ public final class FileStateStore implements StateStore {
     /** Returns a store in a directory beside the member leases, or empty if this store may not create directories. */
     @Override
     public Optional<StateStore> partition(int number) {
-        return create
-                ? directory.partition(number).map(own -> new FileStateStore(own, true, largestState))
-                : Optional.empty();
+        return create ? partitionInUse(number) : Optional.empty();
+    }
+
+    /** If this store may not create directories, the result can only be opened while the partitions' common directory exists. */
+    @Override
+    public Optional<StateStore> partitionInUse(int number) {
+        return directory.partition(number).map(own -> new FileStateStore(own, create, largestState));
     }
 
     @Override

@@ -120,6 +120,19 @@ public interface StateStore {
     }
 
     /**
+     * The state of one partition, once the checkpoints have left the states of the member leases. It differs from
+     * {@link #partition} only in a store that can use such states, but must not be the first to create them. Does no I/O.
+     *
+     * <p>A store that wraps the file store should forward this method.
+     *
+     * @param number the partition, from 0
+     * @return by default the result of {@link #partition}
+     */
+    default Optional<StateStore> partitionInUse(int number) {
+        return partition(number);
+    }
+
+    /**
      * Warms up the store without changing its data. Does nothing by default.
      *
      * @throws StateStoreException when the store cannot be reached

@@ -232,16 +232,12 @@ final class PartitionSafetyMutants {
     static List<PartitionMutant> upgrade() {
         return List.of(
                 changed("THE_SWITCH_WAITS_FOR_NOBODY", "Rebalancer.java", "instances.allSupportRecords()", "true"),
-                changed(
-                        "THE_SWITCH_CANNOT_BE_POSTPONED",
-                        "Rebalancer.java",
-                        "context.wantsRecords() || view.usesRecords()",
-                        "true"),
+                changed("THE_SWITCH_CANNOT_BE_POSTPONED", "Rebalancer.java", "context.wantsRecords()", "true"),
                 changed(
                         "POSTPONING_COUNTS_AFTER_THE_SWITCH",
                         "Rebalancer.java",
-                        "context.wantsRecords() || view.usesRecords()",
-                        "context.wantsRecords()"),
+                        "? store.continuesRecords()",
+                        "? context.wantsRecords() && store.continuesRecords()"),
                 changed("RUNNING_WORK_NEVER_SWITCHES", "plan/TransferPlanner.java", "runs && movesToRecords", "false"),
                 changed(
                         "CHECKPOINTS_ARE_NOT_COPIED",

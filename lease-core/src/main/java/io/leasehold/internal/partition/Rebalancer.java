@@ -199,7 +199,8 @@ public final class Rebalancer implements MemberLease.Listener {
     }
 
     private boolean supportsRecords(View view) {
-        return !context.isHint() && (context.wantsRecords() || view.usesRecords()) && store.offersRecords();
+        return !context.isHint()
+                && (view.usesRecords() ? store.continuesRecords() : context.wantsRecords() && store.offersRecords());
     }
 
     private Offer offer(Poll poll, MemberTerm term) {

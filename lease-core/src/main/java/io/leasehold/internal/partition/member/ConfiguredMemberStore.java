@@ -189,6 +189,16 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
         return offersRecords;
     }
 
+    @Override
+    public boolean continuesRecords() {
+        if (offersRecords()) {
+            return true;
+        }
+        // If the store has a record to offer, its check has failed.
+        StateStore state = first().state();
+        return state.partition(0).isEmpty() && state.partitionInUse(0).isPresent();
+    }
+
     private boolean checkRecords() {
         StateStore state = first().state();
         try {
@@ -209,9 +219,10 @@ public final class ConfiguredMemberStore implements MemberStore, AutoCloseable {
     @Override
     public StateStore record(int partition) {
         StateStore state = first().state();
-        return state.partition(partition)
+        return state.partitionInUse(partition)
                 .orElseThrow(() -> new StateStoreException("The checkpoints are in partition records, but the store at "
-                        + state.location() + " doesn't support them. Configure it as on the other instances."));
+                        + state.location() + " doesn't support them. Configure it as on the other instances."
+                        + " With lease.file.create=false, a wrapper of the store has to forward partitionInUse."));
     }
 
     private static StateStoreException failure(LeaseStoreException cause) {

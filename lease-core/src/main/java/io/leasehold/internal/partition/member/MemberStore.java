@@ -17,6 +17,11 @@ public interface MemberStore {
     /** Whether partitions can have records of their own here. May do I/O, and is false if that fails. */
     boolean offersRecords();
 
+    /** Whether this instance can use records after the switch to them. Like {@link #offersRecords()}, it may do I/O. */
+    default boolean continuesRecords() {
+        return offersRecords();
+    }
+
     /** The record of a partition. Thread-safe. Throws if the store has none. */
     StateStore record(int partition);
 }
