@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param view null before the first poll
  * @param unsupported see {@link Instances#unsupported()}
  * @param stateFailure see {@code Partitions.stateFailure()}
+ * @param electionFailure why this instance can't claim a member lease that has partitions and no holder
  */
 public record Overview(
         @Nullable View view,
@@ -23,15 +24,21 @@ public record Overview(
         Map<String, List<Integer>> instances,
         Map<String, String> notes,
         List<Integer> unsupported,
-        @Nullable String stateFailure) {
+        @Nullable String stateFailure,
+        @Nullable String electionFailure) {
 
     public static Overview beforeFirstPoll(int count) {
-        return new Overview(null, 0, count, Map.of(), Map.of(), List.of(), null);
+        return new Overview(null, 0, count, Map.of(), Map.of(), List.of(), null, null);
     }
 
     /** @param abandoned the member leases whose partitions are free, although their holder may not be silent yet */
     static Overview of(
-            View view, Instances instances, Set<Integer> abandoned, int share, @Nullable String stateFailure) {
+            View view,
+            Instances instances,
+            Set<Integer> abandoned,
+            int share,
+            @Nullable String stateFailure,
+            @Nullable String electionFailure) {
         Map<String, List<Integer>> partitions = instances.partitions();
         partitions.replaceAll((instance, numbers) -> numbers.stream()
                 .filter(partition ->
@@ -46,7 +53,8 @@ public record Overview(
                         .collect(Collectors.toMap(
                                 Instance::id, instance -> instance.member().note())),
                 instances.unsupported(),
-                stateFailure);
+                stateFailure,
+                electionFailure);
     }
 
     boolean usesRecords() {

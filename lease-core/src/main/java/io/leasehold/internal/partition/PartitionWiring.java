@@ -58,7 +58,7 @@ public final class PartitionWiring {
     private Transactions transactions = Transactions.NONE;
     private boolean logsOwnership = true;
     private boolean wantsRecords = true;
-    private boolean started;
+    private volatile boolean started;
     private volatile @Nullable Poller poller;
     private volatile String instanceId = "";
 
@@ -194,6 +194,10 @@ public final class PartitionWiring {
     /** The rebalancer of the last start, also after the close; empty before the first start. */
     private Optional<Rebalancer> latest() {
         return Optional.ofNullable(poller).map(Poller::rebalancer);
+    }
+
+    public boolean isStarted() {
+        return started;
     }
 
     public String name() {

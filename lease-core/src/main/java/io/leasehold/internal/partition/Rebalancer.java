@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -296,7 +297,12 @@ public final class Rebalancer implements MemberLease.Listener {
     private void summarize(Poll poll, Instances instances, Set<Integer> abandoned) {
         Shares shares = new Shares(instances.loads(instance -> true, planner.owners(poll.view())), context.count());
         overview = Overview.of(
-                poll.view(), instances, abandoned, shares.target(poll.member.id()), refusedState(poll.view()));
+                poll.view(),
+                instances,
+                abandoned,
+                shares.target(poll.member.id()),
+                refusal(poll.view(), MemberLease::stateFailure),
+                refusal(poll.view(), MemberLease::electionFailure));
         if (!poll.errors.isEmpty()
                 || poll.main == null
                 || poll.own().size() > 1
@@ -320,12 +326,12 @@ public final class Rebalancer implements MemberLease.Listener {
                 .collect(Collectors.toSet());
     }
 
-    /** Why no instance can acquire a member lease that has partitions; null if there is no such lease. */
-    private @Nullable String refusedState(View view) {
+    /** Why this instance can't acquire a member lease that has partitions and no holder; null if there is no such lease. */
+    private @Nullable String refusal(View view, Function<MemberLease, @Nullable String> failure) {
         return leases.used().stream()
                 .filter(lease -> lease.term() == null && view.hasPartitions(lease.number()))
                 .filter(lease -> reader.isLeaseReadable(lease.number()) && !heartbeats.isHeld(lease.number()))
-                .map(MemberLease::stateFailure)
+                .map(failure)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);

@@ -351,6 +351,11 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
         }
 
         @Override
+        public @Nullable String electionFailure() {
+            return null;
+        }
+
+        @Override
         public @Nullable String stateFailure() {
             return null;
         }

@@ -13,6 +13,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.Environment;
 
 /** The health checks of an application's leases, by the lease's name. They apply to every version of Spring Boot. */
 final class HealthOfLeases {
@@ -33,7 +35,12 @@ final class HealthOfLeases {
                 beans,
                 Partitions.class,
                 Partitions::name,
-                partitions -> withFencing(new PartitionsHealth(partitions, streams), beans));
+                partitions -> withFencing(
+                        new PartitionsHealth(
+                                partitions,
+                                streams,
+                                beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class)),
+                        beans));
     }
 
     static <T> Map<String, T> leaders(BeanFactory beans, Function<LeaderLease, T> check) {

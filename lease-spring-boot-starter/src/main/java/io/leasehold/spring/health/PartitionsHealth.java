@@ -1,9 +1,11 @@
 package io.leasehold.spring.health;
 
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.PartitionProblem.Kind;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.health.HealthReport.Status;
+import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.spring.internal.work.ProblemGroup;
 import java.util.LinkedHashMap;
@@ -15,6 +17,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.env.Environment;
 
 /**
  * Checks the health of a partitioned lease on this instance, without I/O.
@@ -25,10 +28,12 @@ import org.jspecify.annotations.Nullable;
 final class PartitionsHealth implements Supplier<HealthReport> {
     private final Partitions partitions;
     private final @Nullable Streams streams;
+    private final String whyNotStarted;
 
-    PartitionsHealth(Partitions partitions, @Nullable Streams streams) {
+    PartitionsHealth(Partitions partitions, @Nullable Streams streams, Environment environment) {
         this.partitions = partitions;
         this.streams = streams;
+        this.whyNotStarted = whyNotStarted(environment);
     }
 
     @Override
@@ -52,8 +57,9 @@ final class PartitionsHealth implements Supplier<HealthReport> {
         if (!streamFailures.isEmpty()) {
             report.status(Status.UNKNOWN).withDetail("reason", streamFailures);
         }
-        if (status.failure() != null) {
-            report.status(Status.UNKNOWN).withDetail("reason", status.failure());
+        String obstacle = obstacle(status);
+        if (obstacle != null) {
+            report.status(Status.UNKNOWN).withDetail("reason", obstacle);
         }
         String remedies = Stream.concat(partitions.stateFailure().stream(), remedies(problems))
                 .collect(Collectors.joining(" "));
@@ -61,6 +67,22 @@ final class PartitionsHealth implements Supplier<HealthReport> {
             report.status(Status.DOWN).withDetail("reason", remedies);
         }
         return report;
+    }
+
+    /** Why this instance can't take free partitions; null if it can. */
+    private @Nullable String obstacle(Partitions.Status status) {
+        PartitionWiring wiring = PartitionWiring.of(partitions);
+        if (!wiring.isStarted()) {
+            return "not taking part in the election" + whyNotStarted;
+        }
+        return status.failure() != null ? status.failure() : wiring.overview().electionFailure();
+    }
+
+    private static String whyNotStarted(Environment environment) {
+        if (!Candidacy.isCandidate(environment)) {
+            return ", because lease.candidate is false";
+        }
+        return Candidacy.startsPaused(environment) ? " until a restart without lease.start-paused" : "";
     }
 
     /** Joins the failure messages of the lease's streams. The result is empty if no stream is failing. */

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.spring.support.FakeStream;
 import io.leasehold.spring.support.PartitionedApplication;
 import io.leasehold.spring.support.PartitionedApplication.Work;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -142,6 +143,49 @@ class PartitionsHealthTest {
 
             jdbc.update("update lease set state = '' where name = 'feeds-0'");
             awaitHealth(application, Status.UP, "held=2");
+        }
+    }
+
+    @Test
+    void aLeaseWithAnotherIdIsUnknownUntilTheRemedyIsFollowed() {
+        JdbcTemplate jdbc = runOnce();
+        jdbc.execute("alter table lease rename to moved");
+        jdbc.execute("alter table lease_state rename to moved_state");
+
+        try (PartitionedApplication application =
+                start("lease.jdbc.table=moved", "lease.jdbc.state-table=moved_state")) {
+            awaitHealth(application, Status.UNKNOWN, "held=0", "free=2", "is not the one that was used before");
+        }
+
+        jdbc.update("update moved_state set lease_id = replace(lease_id, 'jdbc:lease/', 'jdbc:moved/')");
+        try (PartitionedApplication application =
+                start("lease.jdbc.table=moved", "lease.jdbc.state-table=moved_state")) {
+            awaitHealth(application, Status.UP, "held=2");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"lease.start-paused, true", "lease.candidate, false"})
+    void anInstanceOutsideTheElectionIsUnknownButPassesItsProbes(String property, String value) throws Exception {
+        try (PartitionedApplication application =
+                start(property + "=" + value, "spring.main.web-application-type=servlet")) {
+            awaitHealth(application, Status.UNKNOWN, "held=0", "not taking part", property);
+            for (String path : List.of("/health", "/health/readiness", "/health/liveness")) {
+                assertThat(application.get(path).body()).contains("\"status\":\"UP\"");
+            }
+        }
+    }
+
+    @Test
+    void aSpareInstanceIsUpBeforeAndAfterItTakesOver() {
+        String one = "lease.leases.feeds.partitions=1";
+        try (PartitionedApplication first = start(one)) {
+            first.awaitHeld(1);
+            try (PartitionedApplication spare = start(one)) {
+                awaitHealth(spare, Status.UP, "held=0", "free=0");
+                first.context().close();
+                awaitHealth(spare, Status.UP, "held=1");
+            }
         }
     }
 

@@ -30,6 +30,10 @@ public interface MemberLease {
     @Nullable
     String stateFailure();
 
+    /** Why the election's last poll or claim has failed; null if it has succeeded. */
+    @Nullable
+    String electionFailure();
+
     /**
      * Joins the election, or stays in it.
      *
