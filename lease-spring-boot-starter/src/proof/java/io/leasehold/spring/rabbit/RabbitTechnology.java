@@ -6,6 +6,7 @@ import io.leasehold.spring.support.RabbitNode;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.springframework.amqp.core.Queue;
@@ -105,7 +106,11 @@ final class RabbitTechnology implements ListenerTechnology {
             new RabbitAdmin(connections).declareQueue(queue(destination));
             RabbitTemplate template = new RabbitTemplate(connections);
             for (int i = 0; i < times; i++) {
-                template.convertAndSend(destination, text);
+                template.convertAndSend(destination, (Object) text, message -> {
+                    message.getMessageProperties()
+                            .setMessageId(UUID.randomUUID().toString());
+                    return message;
+                });
             }
         } finally {
             connections.destroy();

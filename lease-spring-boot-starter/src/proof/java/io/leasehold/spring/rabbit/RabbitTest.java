@@ -11,6 +11,7 @@ import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.support.LateWork;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
+import io.leasehold.spring.support.Renewals;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -247,6 +248,52 @@ class RabbitTest extends ListenerContract {
         if (times > 1) {
             assertThat(output).contains("The next leader may commit it too");
         }
+    }
+
+    /** A healthy message keeps the term open beyond the failed message's back-off. */
+    @ParameterizedTest
+    @ValueSource(strings = {"simple", "direct"})
+    void aStatefulRetryDuringAHandOverIsLeftToTheNextLeader(String kind) {
+        String prefix = "spring.rabbitmq.listener." + kind;
+        String[] properties = {
+            "spring.rabbitmq.listener.type=" + kind,
+            prefix + ".prefetch=1",
+            prefix + ".retry.enabled=true",
+            prefix + ".retry.stateless=false",
+            prefix + ".retry.initial-interval=1ms"
+        };
+        AtomicBoolean failed = new AtomicBoolean();
+        AtomicBoolean handOver = new AtomicBoolean();
+        AtomicBoolean mayFinish = new AtomicBoolean();
+        ListeningReplica leader = start(
+                (lease, text) -> {
+                    if (text.equals("healthy")) {
+                        await().until(mayFinish::get);
+                    } else if (failed.compareAndSet(false, true)) {
+                        await().until(handOver::get);
+                        throw new IllegalStateException("fails once");
+                    }
+                },
+                properties);
+        await().until(() -> leader.listeners().stage() == Stage.STARTED);
+        publish("failing");
+        await().until(failed::get);
+        publish("healthy");
+        await().until(() -> leader.received().begun().size() == 2);
+
+        leader.lease().rest(Duration.ofDays(1));
+        await().until(() -> leader.listeners().running().isEmpty());
+        handOver.set(true);
+        await().until(() -> leader.listeners().inFlight() == 1);
+        Renewals.awaitSome(leader.lease());
+        mayFinish.set(true);
+        await().until(leader::isIdle);
+        ListeningReplica next = startLeader(properties);
+        publish("later");
+        await().until(() -> next.received().done().containsAll(List.of("failing", "later")));
+
+        assertThat(leader.received().done()).containsExactly("healthy");
+        assertThat(next.received().done()).containsExactlyInAnyOrder("failing", "later");
     }
 
     /** Which the listener cannot handle. */
