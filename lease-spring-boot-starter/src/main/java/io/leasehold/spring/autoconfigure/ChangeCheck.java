@@ -87,8 +87,8 @@ record ChangeCheck(
             return;
         }
         long epoch = state.head().epoch();
-        boolean isBehindLeader =
-                holderOf(found) != null && epoch < record.state().epoch();
+        boolean isBehindLeader = SingleInstanceStore.liveHolder(record, Instant.now()) != null
+                && epoch < record.state().epoch();
         String problem = "The state at " + state.location() + " lacks the checkpoints that " + record.holder()
                 + " has written for the lease '" + settings.name() + "'.";
         String action =
@@ -242,6 +242,6 @@ record ChangeCheck(
     }
 
     private static @Nullable String holderOf(LeaseSnapshot lease) {
-        return SingleInstanceStore.liveHolder(lease, Instant.now());
+        return SingleInstanceStore.liveHolder(lease.record(), Instant.now());
     }
 }

@@ -80,13 +80,12 @@ final class SingleInstanceStore implements UncontestedStore {
     }
 
     /** Returns null if the lease is unused, released, or expired by the wall clock. */
-    static @Nullable String liveHolder(LeaseSnapshot lease, Instant now) {
-        LeaseRecord record = TermContents.recordEvenIfCopied(lease);
+    static @Nullable String liveHolder(@Nullable LeaseRecord record, Instant now) {
         return record != null && !record.released() && record.expiresAt().isAfter(now) ? record.holder() : null;
     }
 
     private void requireNoLiveLeader(LeaseSnapshot found) throws LeaseStoreException {
-        String holder = liveHolder(found, runtime.now());
+        String holder = liveHolder(found.record(), runtime.now());
         if (holder != null) {
             throw new LeaseStoreException("lease.store is none, but " + holder + " holds the lease at "
                     + configured.location() + ". Use the same lease.store, or stop that instance. This instance leads"

@@ -88,6 +88,17 @@ class MovedServiceTest {
     }
 
     @Test
+    void aSingleInstanceLeadsAtOnceOnACompleteCopyOfAnUnreleasedLease() throws IOException {
+        commit("41", "file.path=~/old");
+        service.copy("old", "new");
+        Path term = service.path("new/term-1.json");
+        Files.writeString(term, Files.readString(term).replace("\"released\":true", "\"released\":false"));
+
+        service.with("store=none", "file.path=~/new")
+                .run(context -> assertThat(lead(context).get("last")).contains("41"));
+    }
+
+    @Test
     void aCopyIsComparedWithAStateInADatabase() throws IOException {
         String database = PartitionedApplication.newDatabase();
         inDatabase("old", database).run(context -> lead(context).commit("last", "41"));
