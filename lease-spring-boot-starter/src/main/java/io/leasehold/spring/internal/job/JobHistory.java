@@ -75,6 +75,7 @@ final class JobHistory implements LeaseJobs.History {
         JobRecord opened = null;
         try {
             opened = open(current, first);
+            warnOfOldRecord(current);
             synchronized (writing) {
                 if (isIdleIn(current)) {
                     bringForward(early);
@@ -87,6 +88,19 @@ final class JobHistory implements LeaseJobs.History {
             }
         }
         return opened;
+    }
+
+    /** The record stays as it is. A write could fail the application's transactions, or hide a run that is really missed. */
+    private synchronized void warnOfOldRecord(Lease current) {
+        if (!isStored() && !warned && entry.existsFor(current, schedule)) {
+            warned = true;
+            LOG.warn(
+                    "{}: the job {} has a record that isn't updated, as with lease.job-records=false. Adding catchUp can"
+                            + " therefore repeat a completed run, and removing the property can report one as missed. Before"
+                            + " either change, read lease-spring-boot-starter/docs/jobs.md",
+                    current,
+                    name);
+        }
     }
 
     /** Otherwise the next leader couldn't tell that an early run was cut off. */

@@ -100,6 +100,12 @@ final class RecordEntry {
         }
     }
 
+    /** Whether a leader that records the job with this schedule would continue from a stored record. */
+    boolean existsFor(Lease term, Schedule schedule) {
+        JobRecord found = term.keepsState() ? parse(text(term)) : null;
+        return found != null && found.schedule().equals(schedule.id());
+    }
+
     boolean holds(Lease term, JobRecord record) {
         return record.format().equals(text(term));
     }
