@@ -14,21 +14,31 @@ import org.springframework.util.function.ThrowingConsumer;
 /**
  * A listener whose handler takes a list. Thread-safe.
  *
- * <p>Unreadable messages and those of a failed batch are tried alone, under the superclass's rules for failures. Each is then
- * read again, because the handler may have changed the payload, as JPA does when it assigns an id.
+ * <p>A failure nacks a message only once it has been tried alone, under the superclass's rules. Each retry reads its messages
+ * again, because the handler may have changed the payload, as JPA does when it assigns an id.
  */
-final class BatchListener<T> extends PubSubListener {
+final class BatchListener<T> extends PubSubListener implements BatchQueue.Listener {
     private final Payloads<T> payloads;
     private final ThrowingConsumer<? super List<T>> handler;
     private final LeaseRuntime runtime;
     private final BatchQueue queue;
+    private final BatchSplitter splitter;
 
-    BatchListener(Owner owner, Payloads<T> payloads, int maxSize, ThrowingConsumer<? super List<T>> handler) {
+    /** Whether bad data caused the latest failure of a batch or a part. */
+    private volatile boolean failedOnBadData;
+
+    BatchListener(
+            Owner owner,
+            Payloads<T> payloads,
+            int maxSize,
+            BatchSplitter splitter,
+            ThrowingConsumer<? super List<T>> handler) {
         super(owner, message -> handler.acceptWithException(new ArrayList<>(List.of(payloads.read(message)))));
         this.payloads = payloads;
         this.handler = handler;
         this.runtime = LeaseRuntime.of(owner.context());
-        this.queue = new BatchQueue(maxSize, this::accepts, this::handleAlone, this::handleTogether, runtime);
+        this.queue = new BatchQueue(maxSize, this, runtime);
+        this.splitter = splitter;
     }
 
     @Override
@@ -51,23 +61,42 @@ final class BatchListener<T> extends PubSubListener {
         super.stop(whenStopped);
     }
 
-    private List<BasicAcknowledgeablePubsubMessage> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch) {
+    @Override
+    void failedAlone(String id, Throwable failure) {
+        super.failedAlone(id, failure);
+        splitter.failedAlone(id, failure);
+    }
+
+    /** A part can fail again. In an outage, that can cost another timeout, and a stop could run out of time. */
+    @Override
+    public boolean retriesInParts() {
+        return failedOnBadData && isSubscribed();
+    }
+
+    @Override
+    public List<List<BasicAcknowledgeablePubsubMessage>> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch) {
         try {
             return handleGuarded(batch);
         } catch (NotHolderException refused) {
             // The guard has logged and counted it. The stop treats the messages as prefetched.
-            return batch;
+            return BatchQueue.oneByOne(batch);
         }
     }
 
-    private List<BasicAcknowledgeablePubsubMessage> handleGuarded(List<BasicAcknowledgeablePubsubMessage> batch) {
+    private List<List<BasicAcknowledgeablePubsubMessage>> handleGuarded(List<BasicAcknowledgeablePubsubMessage> batch) {
         enter();
         try {
-            return handleReadable(batch);
+            return BatchQueue.oneByOne(handleReadable(batch));
         } catch (Throwable failure) {
+            failedOnBadData = splitter.isBadData(failure);
             refuseIfTermEnded(failure);
-            log().addBatch(batch.get(0).getPubsubMessage().getMessageId(), batch.size(), failure);
-            return batch;
+            String firstId = batch.get(0).getPubsubMessage().getMessageId();
+            if (retriesInParts()) {
+                log().addSplitBatch(firstId, batch.size(), failure);
+                return splitter.split(batch);
+            }
+            log().addBatch(firstId, batch.size(), failure);
+            return BatchQueue.oneByOne(batch);
         } finally {
             leave();
         }

@@ -7,56 +7,53 @@ import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Future;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 
 /**
  * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
  * the client's prefetch limit. Thread-safe.
  *
- * <p>The messages of a failed batch are retried one by one. Larger retries could fail again, and each failure can cost a timeout. A
- * redelivered message joins a batch like any other, because it may have recovered, or may succeed only with another message.
+ * <p>The parts of a failed batch are retried before the next batch. A redelivered message joins a batch like any other, because it
+ * may have recovered, or may succeed only with another message.
  *
  * <p>The calls run on a worker. On a thread of Google's client, a call would hold up the later messages of its ordering key, and
  * other subscriptions.
  */
 final class BatchQueue {
+    /** Handles the messages of a queue. */
+    interface Listener {
+        /** False if the message is to be nacked because of a stop. Doesn't block. */
+        boolean accepts(BasicAcknowledgeablePubsubMessage delivery);
+
+        /** False if the messages of all pending parts are to be retried one by one. Doesn't block. */
+        boolean retriesInParts();
+
+        /** Handles the message, and replies to it. */
+        void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
+
+        /** Returns the messages that it hasn't acknowledged, in parts that are smaller than the batch. */
+        List<List<BasicAcknowledgeablePubsubMessage>> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch);
+    }
+
     private final int maxSize;
-    private final Predicate<BasicAcknowledgeablePubsubMessage> accepts;
-    private final Consumer<BasicAcknowledgeablePubsubMessage> handleAlone;
-    private final UnaryOperator<List<BasicAcknowledgeablePubsubMessage>> handleTogether;
+    private final Listener listener;
     private final LeaseRuntime runtime;
     private final Map<Object, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
 
-    /** The messages that the last batch has left. Each is tried alone before the next batch. */
-    private final Queue<BasicAcknowledgeablePubsubMessage> singles = new ArrayDeque<>();
+    /** The messages that the last batch has left. */
+    private final Deque<Queue<BasicAcknowledgeablePubsubMessage>> parts = new ArrayDeque<>();
 
     private boolean hasWorker;
 
-    /**
-     * Creates an empty queue.
-     *
-     * @param accepts false if the message is to be nacked because of a stop. Doesn't block
-     * @param handleAlone handles the message, and replies to it
-     * @param handleTogether returns the messages that it hasn't acknowledged
-     */
-    BatchQueue(
-            int maxSize,
-            Predicate<BasicAcknowledgeablePubsubMessage> accepts,
-            Consumer<BasicAcknowledgeablePubsubMessage> handleAlone,
-            UnaryOperator<List<BasicAcknowledgeablePubsubMessage>> handleTogether,
-            LeaseRuntime runtime) {
+    BatchQueue(int maxSize, Listener listener, LeaseRuntime runtime) {
         this.maxSize = maxSize;
-        this.accepts = accepts;
-        this.handleAlone = handleAlone;
-        this.handleTogether = handleTogether;
+        this.listener = listener;
         this.runtime = runtime;
     }
 
@@ -84,7 +81,7 @@ final class BatchQueue {
 
     /** Nacks the messages that a stop won't handle, so that a hanging call can't keep them from the next leader. */
     synchronized void nackUnaccepted() {
-        singles.removeIf(this::nackUnlessAccepted);
+        parts.forEach(part -> part.removeIf(this::nackUnlessAccepted));
         waiting.values().removeIf(this::nackUnlessAccepted);
     }
 
@@ -94,24 +91,36 @@ final class BatchQueue {
         // As in a thread pool, an interrupt of one call must not fail the next.
         Thread.interrupted();
         if (batch.size() == 1) {
-            handleAlone.accept(batch.get(0));
+            listener.handleAlone(batch.get(0));
         } else if (!batch.isEmpty()) {
-            List<BasicAcknowledgeablePubsubMessage> remaining = batch;
+            List<List<BasicAcknowledgeablePubsubMessage>> remaining = oneByOne(batch);
             try {
-                remaining = handleTogether.apply(batch);
+                remaining = listener.handleTogether(batch);
             } finally {
-                addSingles(remaining);
+                addToFront(remaining);
             }
         }
         return !batch.isEmpty();
     }
 
-    private synchronized void addSingles(List<BasicAcknowledgeablePubsubMessage> remaining) {
-        singles.addAll(remaining);
+    static List<List<BasicAcknowledgeablePubsubMessage>> oneByOne(List<BasicAcknowledgeablePubsubMessage> deliveries) {
+        return deliveries.stream().map(List::of).toList();
+    }
+
+    private synchronized void addToFront(List<List<BasicAcknowledgeablePubsubMessage>> remaining) {
+        for (int index = remaining.size() - 1; index >= 0; index--) {
+            parts.addFirst(new ArrayDeque<>(remaining.get(index)));
+        }
     }
 
     private synchronized List<BasicAcknowledgeablePubsubMessage> takeNext() {
-        List<BasicAcknowledgeablePubsubMessage> next = take(singles, 1);
+        List<BasicAcknowledgeablePubsubMessage> next = List.of();
+        while (next.isEmpty() && !parts.isEmpty()) {
+            next = take(parts.getFirst(), listener.retriesInParts() ? maxSize : 1);
+            if (parts.getFirst().isEmpty()) {
+                parts.removeFirst();
+            }
+        }
         if (next.isEmpty()) {
             next = take(waiting.values(), maxSize);
         }
@@ -135,7 +144,7 @@ final class BatchQueue {
 
     /** Returns true if it has nacked the message. A nack only queues a request, so it doesn't block. */
     private boolean nackUnlessAccepted(BasicAcknowledgeablePubsubMessage delivery) {
-        if (accepts.test(delivery)) {
+        if (listener.accepts(delivery)) {
             return false;
         }
         Future<Void> unused = delivery.nack();

@@ -41,10 +41,18 @@ final class FailureLog {
                 .log("Listener {} failed to handle the message {}, so Pub/Sub delivers it again", listener, id);
     }
 
-    /** If each message then succeeds alone, only this entry shows why the listener is slow. */
     void addBatch(String firstId, int size, Throwable failure) {
+        addRetry(firstId, size, failure, "tries each one alone");
+    }
+
+    void addSplitBatch(String firstId, int size, Throwable failure) {
+        addRetry(firstId, size, failure, "retries them in smaller batches");
+    }
+
+    /** If all retries succeed, only this entry shows why the listener is slow. */
+    private void addRetry(String firstId, int size, Throwable failure, String retry) {
         entry(firstId, "batches with " + Causes.rootType(failure), failure)
-                .log("Listener {} failed to handle a batch of {} messages, so it tries each one alone", listener, size);
+                .log("Listener {} failed to handle a batch of {} messages, so it {}", listener, size, retry);
     }
 
     private LoggingEventBuilder entry(String id, String type, Throwable failure) {

@@ -194,11 +194,11 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         handleAlone(delivery);
     }
 
-    final boolean accepts(BasicAcknowledgeablePubsubMessage delivery) {
+    public final boolean accepts(BasicAcknowledgeablePubsubMessage delivery) {
         return subscribed || (draining && !backsOff() && subscription.handlesDuringStop(delivery.getPubsubMessage()));
     }
 
-    final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
+    public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
@@ -229,13 +229,18 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         } catch (Throwable failure) {
             refuseIfTermEnded(failure);
             ContainerAdapter.countsOf(this).countFailed();
-            log.add(message.getMessageId(), failure);
+            failedAlone(message.getMessageId(), failure);
             // A malformed message fails on every instance, so it must neither delay others nor move the lease.
             boolean malformed = failure instanceof PubSubMessageConversionException;
             return current != null && !malformed && current.failed(delivery, failure) ? Reply.LATER : Reply.NACK;
         } finally {
             leave();
         }
+    }
+
+    /** Called for a message that has failed in a call of its own, before it is nacked. */
+    void failedAlone(String id, Throwable failure) {
+        log.add(id, failure);
     }
 
     /** Observes a call that the guard has admitted, and records its success. */

@@ -47,6 +47,9 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
     private final String subscription;
     private final Function<Owner, PubSubListener> factory;
 
+    /** Null unless the handler takes batches. */
+    private final @Nullable BatchSplitter splitter;
+
     private String name = "";
     private volatile @Nullable PubSubListener listener;
 
@@ -62,7 +65,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      */
     public <T> PubSubListenerContainer(
             PubSubTemplate template, String subscription, Class<T> type, ThrowingConsumer<? super T> handler) {
-        this(singly(context -> Payloads.of(type, template, context), handler), template, subscription);
+        this(singly(context -> Payloads.of(type, template, context), handler), null, template, subscription);
         Assert.notNull(type, "The type must not be null");
     }
 
@@ -84,7 +87,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
             String subscription,
             ThrowingFunction<PubsubMessage, ? extends @Nullable T> reader,
             ThrowingConsumer<? super T> handler) {
-        this(singly(context -> Payloads.<T>readBy(reader), handler), template, subscription);
+        this(singly(context -> Payloads.<T>readBy(reader), handler), null, template, subscription);
         Assert.notNull(reader, "The reader must not be null");
     }
 
@@ -101,12 +104,16 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
     }
 
     private PubSubListenerContainer(
-            Function<Owner, PubSubListener> factory, PubSubTemplate template, String subscription) {
+            Function<Owner, PubSubListener> factory,
+            @Nullable BatchSplitter splitter,
+            PubSubTemplate template,
+            String subscription) {
         Assert.notNull(template, "The template must not be null");
         Assert.hasText(subscription, "The subscription must have a name");
         this.template = template;
         this.subscription = subscription;
         this.factory = factory;
+        this.splitter = splitter;
     }
 
     /**
@@ -115,8 +122,8 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      * hangs holds up all other messages, so set timeouts. The handler's result is ignored, so block on a reactive one, as in
      * {@code orders -> repository.saveAll(orders).blockLast()}.
      *
-     * <p>An unreadable message is nacked alone. If the handler fails, it gets each message of that batch again in a list of one.
-     * <b>It must therefore be transactional or idempotent.</b>
+     * <p>An unreadable message is nacked alone. If the handler fails, it gets each message of that batch again in a list of one,
+     * or in smaller batches with {@link #splitOn}. <b>It must therefore be transactional or idempotent.</b>
      *
      * @param <T> the type of the payload
      * @param template connects to Pub/Sub
@@ -134,8 +141,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
             int maxSize,
             ThrowingConsumer<? super List<T>> handler) {
         Assert.notNull(type, "The type must not be null");
-        return new PubSubListenerContainer(
-                inBatches(context -> Payloads.of(type, template, context), maxSize, handler), template, subscription);
+        return inBatches(template, subscription, context -> Payloads.of(type, template, context), maxSize, handler);
     }
 
     /**
@@ -157,8 +163,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
             int maxSize,
             ThrowingConsumer<? super List<T>> handler) {
         Assert.notNull(reader, "The reader must not be null");
-        return new PubSubListenerContainer(
-                inBatches(context -> Payloads.<T>readBy(reader), maxSize, handler), template, subscription);
+        return inBatches(template, subscription, context -> Payloads.<T>readBy(reader), maxSize, handler);
     }
 
     private static <T> Function<Owner, PubSubListener> singly(
@@ -170,7 +175,9 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
         };
     }
 
-    private static <T> Function<Owner, PubSubListener> inBatches(
+    private static <T> PubSubListenerContainer inBatches(
+            PubSubTemplate template,
+            String subscription,
             Function<ApplicationContext, Payloads<T>> conversion,
             int maxSize,
             ThrowingConsumer<? super List<T>> handler) {
@@ -178,7 +185,44 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
         Assert.isTrue(
                 maxSize >= 1,
                 "The maxSize of a batch is " + maxSize + ", but it must be at least 1. Pass a size such as 100");
-        return owner -> new BatchListener<>(owner, conversion.apply(owner.context()), maxSize, handler);
+        BatchSplitter splitter = new BatchSplitter();
+        return new PubSubListenerContainer(
+                owner -> new BatchListener<>(owner, conversion.apply(owner.context()), maxSize, splitter, handler),
+                splitter,
+                template,
+                subscription);
+    }
+
+    /**
+     * Names the failures that mean bad data, such as Spring's {@code DataIntegrityViolationException}. A batch that fails with one of
+     * them is split until each bad message is alone. After any other failure, and during a stop, messages are retried one by one.
+     *
+     * <p><b>Name only types that an outage never throws.</b> Splitting saves calls if few messages are bad, but a good message can reach
+     * the handler more often. A failed message returns sooner, so give the subscription a retry policy.
+     *
+     * @param types a failure matches if it or one of its causes is an instance of one of these; a further call adds types
+     * @return this container
+     * @throws IllegalArgumentException if there is no type, or one is null
+     * @throws IllegalStateException if the container isn't from {@code forBatches}, or its {@code @Bean} method has already returned
+     */
+    @SafeVarargs
+    public final PubSubListenerContainer splitOn(Class<? extends Throwable>... types) {
+        String call = "splitOn was called on the PubSubListenerContainer of the subscription '" + subscription + "'";
+        Assert.state(
+                splitter != null,
+                call + ", which has no batches to split. Remove the call, or create the container with forBatches");
+        // A check of isRunning() would let the same mistake pass on a standby.
+        Assert.state(
+                listener == null,
+                call
+                        + " after Spring had initialized it, so it may have started. Call splitOn in the container's @Bean method");
+        String remedy = " Pass the exceptions that mean bad data, such as DataIntegrityViolationException.class";
+        Assert.isTrue(types != null && types.length > 0, call + " without a type, but it needs at least one." + remedy);
+        for (Class<? extends Throwable> type : types) {
+            Assert.notNull(type, call + " with null as a type." + remedy);
+            splitter.addType(type);
+        }
+        return this;
     }
 
     @Override

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -43,6 +44,8 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 @Tag("full")
 @Timeout(value = 6, unit = TimeUnit.MINUTES)
 @EnabledIf(value = "io.leasehold.Requirements#hasPubSubEmulator", disabledReason = Requirements.NO_EMULATOR)
+@ParameterizedClass(name = "splitOn: {0}")
+@ValueSource(booleans = {false, true})
 class BatchFaultsTest {
     private static final int BACKLOG = 1000;
     private static final int BLOCKED_ORDER = 250;
@@ -62,9 +65,11 @@ class BatchFaultsTest {
     private final FaultProxy firstsNetwork = new FaultProxy(databasePort);
     private final PubSubEmulator emulator = new PubSubEmulator();
     private final List<Process> processes = new ArrayList<>();
+    private final boolean splits;
     private final Path directory;
 
-    BatchFaultsTest(@TempDir Path directory) throws Exception {
+    BatchFaultsTest(boolean splits, @TempDir Path directory) throws Exception {
+        this.splits = splits;
         this.directory = directory;
         jdbc.execute(TABLE);
         jdbc.execute("select pg_advisory_lock(1)");
@@ -87,6 +92,7 @@ class BatchFaultsTest {
 
         assertBacklogIsStored("first");
         assertThat(stored()).doesNotHaveDuplicates();
+        assertThat(log("first")).contains(splits ? "in smaller batches" : "each one alone");
         assertThat(log("second")).doesNotContain("leads with epoch 2");
     }
 
@@ -196,6 +202,7 @@ class BatchFaultsTest {
                 directory.resolve(name),
                 "127.0.0.1:" + emulator.port(),
                 url,
+                Boolean.toString(splits),
                 "--lease.store=" + store,
                 "--lease.file.path=" + directory.resolve("lease"),
                 "--lease.ttl=12s",

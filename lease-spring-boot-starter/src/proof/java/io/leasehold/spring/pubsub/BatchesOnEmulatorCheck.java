@@ -17,6 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.util.Assert;
+import org.springframework.util.function.ThrowingConsumer;
 
 /** The listener contract for batches, on Google's emulator. Skipped where that isn't installed. */
 @NullMarked
@@ -55,6 +57,29 @@ class BatchesOnEmulatorCheck extends ListenerContract {
                 "ordered",
                 PubSubListenerContainer.class,
                 () -> PUB_SUB.create(context.getBean(PubSubTemplate.class), subscription, saved::add)));
+
+        await().untilAsserted(() -> assertThat(saved).isEqualTo(texts));
+    }
+
+    /** The handler refuses a list with the number 25 unless it is alone, so no redelivery changes the order. */
+    @Test
+    void splittingKeepsTheOrderOfAnOrderingKey() {
+        String subscription = destination() + "-ordered";
+        List<String> texts = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
+        PUB_SUB.emulator().createWithOrdering(subscription);
+        PUB_SUB.emulator().publish(subscription, texts);
+        List<String> saved = new CopyOnWriteArrayList<>();
+        ThrowingConsumer<List<String>> handler = batch -> {
+            Assert.isTrue(batch.size() == 1 || !batch.contains("25"), "The order is invalid");
+            saved.addAll(batch);
+        };
+
+        startWith(context -> context.registerBean(
+                "ordered",
+                PubSubListenerContainer.class,
+                () -> PubSubListenerContainer.forBatches(
+                                context.getBean(PubSubTemplate.class), subscription, String.class, 20, handler)
+                        .splitOn(IllegalArgumentException.class)));
 
         await().untilAsserted(() -> assertThat(saved).isEqualTo(texts));
     }

@@ -20,10 +20,14 @@ enum OrderLoad {
     SINGLES(OrderReceiver.CONTAINER, 4, 1000, BadOrders.NONE),
     SINGLES_32_THREADS(OrderReceiver.CONTAINER, 32, 1000, BadOrders.NONE),
     BATCHES(OrderReceiver.BATCHES, 4, 1000, BadOrders.NONE),
+    BATCHES_SPLIT(OrderReceiver.SPLIT_BATCHES, 4, 1000, BadOrders.NONE),
     BATCHES_HIGH_PREFETCH(OrderReceiver.BATCHES, 4, 10_000, BadOrders.NONE),
     ONE_BAD(OrderReceiver.BATCHES, 4, 1000, BadOrders.ONE_FOREVER),
+    ONE_BAD_SPLIT(OrderReceiver.SPLIT_BATCHES, 4, 1000, BadOrders.ONE_FOREVER),
     ONE_BAD_IN_1000(OrderReceiver.BATCHES, 4, 1000, BadOrders.ONE_IN_1000),
-    ONE_BAD_IN_100(OrderReceiver.BATCHES, 4, 1000, BadOrders.ONE_IN_100);
+    ONE_BAD_IN_1000_SPLIT(OrderReceiver.SPLIT_BATCHES, 4, 1000, BadOrders.ONE_IN_1000),
+    ONE_BAD_IN_100(OrderReceiver.BATCHES, 4, 1000, BadOrders.ONE_IN_100),
+    ONE_BAD_IN_100_SPLIT(OrderReceiver.SPLIT_BATCHES, 4, 1000, BadOrders.ONE_IN_100);
 
     static final String PREFETCH = "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count=";
 

@@ -28,7 +28,8 @@ enum OrderReceiver {
     PLAIN,
     PLAIN_BATCHES,
     CONTAINER,
-    BATCHES;
+    BATCHES,
+    SPLIT_BATCHES;
 
     private static final int BATCH_SIZE = 100;
 
@@ -36,13 +37,13 @@ enum OrderReceiver {
     OrderReceiver baseline() {
         return switch (this) {
             case CONTAINER, PLAIN -> PLAIN;
-            case BATCHES, PLAIN_BATCHES -> PLAIN_BATCHES;
+            case BATCHES, SPLIT_BATCHES, PLAIN_BATCHES -> PLAIN_BATCHES;
         };
     }
 
     /** Closing the result stops the receiver and its application. */
     AutoCloseable start(SpringApplicationBuilder shop, Function<OrderStore, Consumer<List<Order>>> work) {
-        if (this == CONTAINER || this == BATCHES) {
+        if (this != PLAIN && this != PLAIN_BATCHES) {
             ApplicationContextInitializer<GenericApplicationContext> listener = context -> context.registerBean(
                     PubSubListenerContainer.class,
                     () -> container(
@@ -63,9 +64,13 @@ enum OrderReceiver {
     }
 
     private PubSubListenerContainer container(PubSubTemplate template, Consumer<List<Order>> handler) {
-        return this == BATCHES
-                ? PubSubListenerContainer.forBatches(template, "orders", Order.class, BATCH_SIZE, handler::accept)
-                : new PubSubListenerContainer(template, "orders", Order.class, order -> handler.accept(List.of(order)));
+        if (this == CONTAINER) {
+            return new PubSubListenerContainer(
+                    template, "orders", Order.class, order -> handler.accept(List.of(order)));
+        }
+        PubSubListenerContainer batches =
+                PubSubListenerContainer.forBatches(template, "orders", Order.class, BATCH_SIZE, handler::accept);
+        return this == SPLIT_BATCHES ? batches.splitOn(DataIntegrityViolationException.class) : batches;
     }
 
     private static void handleBatches(

@@ -11,10 +11,11 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 
-/** An application that stores orders in PostgreSQL. As a program, it runs the manual's example for batches. */
+/** An application that stores orders in PostgreSQL. As a program, it runs the manual's example for batches, with or without {@code splitOn}. */
 @NullMarked
 @EnableAutoConfiguration
 @Import(OrderShop.OrderStore.class)
@@ -45,6 +46,14 @@ public class OrderShop {
         }
     }
 
+    static class SplitBatches {
+        @Bean
+        PubSubListenerContainer orders(PubSubTemplate template, OrderStore store) {
+            return PubSubListenerContainer.forBatches(template, "orders", Order.class, 100, store::saveAll)
+                    .splitOn(DataIntegrityViolationException.class);
+        }
+    }
+
     /** A bad order has no text, which the table must refuse. */
     public static String message(long number, boolean bad) {
         return "{\"number\": " + number + ", \"text\": " + (bad ? "null" : "\"tea\"") + "}";
@@ -65,6 +74,9 @@ public class OrderShop {
     }
 
     public static void main(String[] args) {
-        of(args[0], args[1]).sources(Batches.class).run(args);
+        boolean splits = Boolean.parseBoolean(args[2]);
+        of(args[0], args[1])
+                .sources(splits ? SplitBatches.class : Batches.class)
+                .run(args);
     }
 }

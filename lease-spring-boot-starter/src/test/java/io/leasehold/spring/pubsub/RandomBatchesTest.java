@@ -12,9 +12,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -36,6 +38,8 @@ class RandomBatchesTest extends BatchFixture {
         boolean failedAlone;
         boolean stopped;
         boolean redelivered;
+        boolean hasSharedCall;
+        boolean mustBeAlone;
 
         Delivery(Message message, int attempt) {
             this.message = message;
@@ -53,22 +57,27 @@ class RandomBatchesTest extends BatchFixture {
     private final AtomicInteger running = new AtomicInteger();
     private final CompletableFuture<CompletableFuture<Void>> lastStop = new CompletableFuture<>();
     private boolean hasDeadLetterPolicy;
+    private boolean retriedInParts;
     private int maxSize;
     private int percentBad;
     private int outageUntilCall;
 
-    static IntStream seeds() {
-        return IntStream.range(0, 40);
+    static Stream<Arguments> seeds() {
+        return IntStream.range(0, 40)
+                .boxed()
+                .flatMap(seed -> Stream.of(Arguments.of(seed, false), Arguments.of(seed, true)));
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void callsKeepTheOrderAndOnlyALoneFailureOrAStopNacks(int seed) throws Exception {
+    void callsKeepTheOrderAndOnlyALoneFailureOrAStopNacks(int seed, boolean splits) throws Exception {
         random.setSeed(seed);
         hasDeadLetterPolicy = seed % 2 == 0;
         maxSize = 2 + random.nextInt(39);
         percentBad = 1 + random.nextInt(15);
-        start(PubSubListenerContainer.forBatches(pubSub.template, "orders", Integer.class, maxSize, this::call));
+        PubSubListenerContainer container =
+                PubSubListenerContainer.forBatches(pubSub.template, "orders", Integer.class, maxSize, this::call);
+        start(splits ? container.splitOn(IllegalArgumentException.class) : container);
 
         deliverGoodMessage();
         lastStop.thenCompose(stop -> stop).get(1, TimeUnit.MINUTES);
@@ -76,9 +85,7 @@ class RandomBatchesTest extends BatchFixture {
         await().until(() -> deliveries.stream().noneMatch(each -> each.replies.isEmpty()));
         assertThat(violations).isEmpty();
         assertEachReplyIsJustified();
-        assertThat(calls.stream().filter(call -> call.size() > 1).flatMap(List::stream))
-                .as("deliveries that have shared a call")
-                .doesNotHaveDuplicates();
+        assertThat(retriedInParts).as("a retry had several messages").isEqualTo(splits && maxSize > 2);
         assertThat(deliveries).anyMatch(each -> each.stored && each.attempt > 1).anyMatch(each -> each.failedAlone);
     }
 
@@ -114,6 +121,9 @@ class RandomBatchesTest extends BatchFixture {
         assertThat(batch).hasSizeBetween(1, maxSize);
         assertThat(batch).as("the oldest deliveries").isEqualTo(pending().subList(0, batch.size()));
 
+        if (batch.size() > 1) {
+            checkSharedCall(batch);
+        }
         if (calls.size() < CALLS) {
             causeEvents(batch);
         } else if (calls.size() == CALLS) {
@@ -125,9 +135,30 @@ class RandomBatchesTest extends BatchFixture {
         if (calls.size() < outageUntilCall
                 || batch.stream().anyMatch(each -> each.attempt <= each.message.failingAttempts())) {
             batch.get(0).failedAlone = batch.size() == 1;
-            throw new IllegalStateException("The database refuses the batch");
+            throw calls.size() < outageUntilCall
+                    ? outageIn(batch)
+                    : new IllegalArgumentException("The database refuses a row");
         }
         batch.forEach(each -> each.stored = true);
+    }
+
+    private void checkSharedCall(List<Delivery> batch) {
+        assertThat(batch).as("a call after an outage").noneMatch(each -> each.mustBeAlone);
+        if (batch.stream().anyMatch(each -> each.hasSharedCall)) {
+            retriedInParts = true;
+            assertThat(batch).as("a retry takes no new message").allMatch(each -> each.hasSharedCall);
+            assertThat(calls.size())
+                    .as("a part is retried only before the stop")
+                    .isLessThanOrEqualTo(CALLS);
+        }
+        batch.forEach(each -> each.hasSharedCall = true);
+    }
+
+    private RuntimeException outageIn(List<Delivery> batch) {
+        if (batch.size() > 1) {
+            pending().forEach(each -> each.mustBeAlone = each.hasSharedCall);
+        }
+        return new IllegalStateException("The database is down");
     }
 
     private void causeEvents(List<Delivery> batch) {
