@@ -10,6 +10,7 @@ import io.leasehold.spring.support.LateWork;
 import io.leasehold.spring.support.ListenerContract;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -47,39 +48,39 @@ class BatchesOnEmulatorCheck extends ListenerContract {
 
     @Test
     void theMessagesOfAnOrderingKeyKeepTheirOrder() {
-        String subscription = destination() + "-ordered";
-        List<String> texts = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
-        PUB_SUB.emulator().createWithOrdering(subscription);
-        PUB_SUB.emulator().publish(subscription, texts);
         List<String> saved = new CopyOnWriteArrayList<>();
 
-        startWith(context -> context.registerBean(
-                "ordered",
-                PubSubListenerContainer.class,
-                () -> PUB_SUB.create(context.getBean(PubSubTemplate.class), subscription, saved::add)));
-
-        await().untilAsserted(() -> assertThat(saved).isEqualTo(texts));
+        assertSavesInOrder(saved, (template, subscription) -> PUB_SUB.create(template, subscription, saved::add));
     }
 
-    /** The handler refuses a list with the number 25 unless it is alone, so no redelivery changes the order. */
+    /** Every tenth message succeeds only alone, so no redelivery changes the order. */
     @Test
     void splittingKeepsTheOrderOfAnOrderingKey() {
-        String subscription = destination() + "-ordered";
-        List<String> texts = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
-        PUB_SUB.emulator().createWithOrdering(subscription);
-        PUB_SUB.emulator().publish(subscription, texts);
         List<String> saved = new CopyOnWriteArrayList<>();
         ThrowingConsumer<List<String>> handler = batch -> {
-            Assert.isTrue(batch.size() == 1 || !batch.contains("25"), "The order is invalid");
+            Assert.isTrue(
+                    batch.size() == 1 || batch.stream().noneMatch(text -> text.endsWith("5")), "The order is invalid");
             saved.addAll(batch);
         };
 
+        assertSavesInOrder(
+                saved,
+                (template, subscription) -> PubSubListenerContainer.forBatches(
+                                template, subscription, String.class, 20, handler)
+                        .splitOn(IllegalArgumentException.class));
+    }
+
+    private void assertSavesInOrder(
+            List<String> saved, BiFunction<PubSubTemplate, String, PubSubListenerContainer> container) {
+        String subscription = destination() + "-ordered";
+        List<String> texts = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
+        PUB_SUB.emulator().createWithOrdering(subscription);
+        PUB_SUB.emulator().publish(subscription, texts);
+
         startWith(context -> context.registerBean(
                 "ordered",
                 PubSubListenerContainer.class,
-                () -> PubSubListenerContainer.forBatches(
-                                context.getBean(PubSubTemplate.class), subscription, String.class, 20, handler)
-                        .splitOn(IllegalArgumentException.class)));
+                () -> container.apply(context.getBean(PubSubTemplate.class), subscription)));
 
         await().untilAsserted(() -> assertThat(saved).isEqualTo(texts));
     }
