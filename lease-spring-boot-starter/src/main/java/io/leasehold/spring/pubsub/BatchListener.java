@@ -2,9 +2,11 @@ package io.leasehold.spring.pubsub;
 
 import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConversionException;
+import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +26,8 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     private final BatchQueue queue;
     private final BatchSplitter splitter;
 
-    /** Whether bad data caused the latest failure of a batch or a part. */
-    private volatile boolean failedOnBadData;
+    /** Whether the latest failed batch or part had bad data, and was fast enough to be split. */
+    private volatile boolean maySplit;
 
     BatchListener(
             Owner owner,
@@ -70,7 +72,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     /** A part can fail again. In an outage, that can cost another timeout, and a stop could run out of time. */
     @Override
     public boolean retriesInParts() {
-        return failedOnBadData && isSubscribed();
+        return maySplit && isSubscribed();
     }
 
     @Override
@@ -84,18 +86,20 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     }
 
     private List<List<BasicAcknowledgeablePubsubMessage>> handleGuarded(List<BasicAcknowledgeablePubsubMessage> batch) {
+        long begunNs = runtime.nowNs();
         enter();
         try {
             return BatchQueue.oneByOne(handleReadable(batch));
         } catch (Throwable failure) {
-            failedOnBadData = splitter.isBadData(failure);
+            PubsubMessage first = batch.get(0).getPubsubMessage();
+            Duration took = Duration.ofNanos(runtime.nowNs() - begunNs);
+            maySplit = splitter.isBadData(failure) && stopCanWaitFor(took, first);
             refuseIfTermEnded(failure);
-            String firstId = batch.get(0).getPubsubMessage().getMessageId();
             if (retriesInParts()) {
-                log().addSplitBatch(firstId, batch.size(), failure);
+                log().addSplitBatch(first.getMessageId(), batch.size(), failure);
                 return splitter.split(batch);
             }
-            log().addBatch(firstId, batch.size(), failure);
+            log().addBatch(first.getMessageId(), batch.size(), failure);
             return BatchQueue.oneByOne(batch);
         } finally {
             leave();

@@ -17,6 +17,7 @@ import io.leasehold.spring.internal.runtime.StarterSwitch;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import io.leasehold.store.LeaseConfigurationException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -211,6 +212,11 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
                 Future<Void> unused = reply == Reply.ACK ? delivery.ack() : delivery.nack();
             }
         }
+    }
+
+    /** Without a lease, a stop handles no prefetched messages, so it needs no time for them. */
+    final boolean stopCanWaitFor(Duration call, PubsubMessage message) {
+        return !followsLease || subscription.stopCanWaitFor(call, message);
     }
 
     private boolean backsOff() {

@@ -126,7 +126,7 @@ abstract class BatchFixture {
         deliver(2, messages);
     }
 
-    private void deliver(int attempt, Object[] messages) {
+    void deliver(int attempt, Object... messages) {
         Map<String, String> attributes = Map.of("googclient_deliveryattempt", Integer.toString(attempt));
         for (Object message : messages) {
             replies.add(pubSub.deliver("orders", "id-" + replies.size(), message.toString(), attributes));

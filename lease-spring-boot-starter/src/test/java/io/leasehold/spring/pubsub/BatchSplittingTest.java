@@ -178,12 +178,12 @@ class BatchSplittingTest extends BatchFixture {
         assertThat(calls).hasToString("[[0], [0, 1, 2, -3, 4, 5], [0, 1, 2], [-3], [4]]");
     }
 
-    /** The batch and its single retries take 16 of the stop's 20 seconds. Halves would take more than twice as long. */
+    /** The batch and its single retries take 10 of the stop's 20 seconds. Halves would take more than twice as long. */
     @ParameterizedTest
     @EnumSource
     void slowRowsLeaveAStopTimeForAllGoodMessages(Stop kind, CapturedOutput output) {
         startBlocked(container(100));
-        duringCall = numbers -> clock.advance(Duration.ofMillis(80L * numbers.size()));
+        duringCall = numbers -> clock.advance(Duration.ofMillis(50L * numbers.size()));
         IntStream.rangeClosed(1, 100).forEach(number -> redeliver(number % 10 == 5 ? -number : number));
 
         CompletableFuture<Void> stop = begin(kind);
@@ -193,6 +193,54 @@ class BatchSplittingTest extends BatchFixture {
         awaitReplies();
         assertThat(replies).filteredOn(List.of("nack")::equals).hasSize(10);
         assertThat(output).doesNotContain("smaller batches");
+    }
+
+    /** The single retries take up to 16.5 of the stop's 20 seconds. A running half would add 7.5. */
+    @ParameterizedTest
+    @CsvSource({"100, 1", "100, 91", "110, 101"})
+    void aStopAfterASlowCallHasTimeForAllGoodMessagesOnTheirLastAttempt(int messages, int firstOnLastAttempt) {
+        startBlocked(container(100));
+        for (int number = 1; number <= messages; number++) {
+            deliver(number < firstOnLastAttempt ? 2 : 5, number == 45 ? -number : number);
+        }
+        send(999);
+        duringCall = numbers -> {
+            if (calls.size() == 3) {
+                begin(Stop.HAND_OVER).join();
+                // The stop's time is running once it has nacked the first delivery.
+                await().until(() -> replies.get(messages + 1).contains("nack"));
+            }
+            clock.advance(Duration.ofMillis(150L * numbers.size()));
+        };
+        proceed.release();
+
+        awaitReplies();
+        assertThat(replies.subList(1, messages + 1)).containsOnlyOnce(List.of("nack"));
+    }
+
+    /** The attempt is zero without a dead-letter topic. */
+    @ParameterizedTest
+    @CsvSource({"1, 5000, 2", "1, 5001, 1", "0, 60000, 2"})
+    void onlyADeadLetterTopicKeepsASlowCallFromBeingSplit(int attempt, long callMillis, int sizeOfRetry) {
+        startBlocked(container(4));
+        duringCall = numbers -> clock.advance(Duration.ofMillis(callMillis));
+        deliver(attempt, 1, 2, 3, -4);
+        proceed.release();
+
+        assertReplies("ack", "ack", "ack", "ack", "nack");
+        assertThat(calls.get(2)).hasSize(sizeOfRetry);
+    }
+
+    @Test
+    void withTheStarterTurnedOffABatchWithADeadLetterTopicIsSplit() {
+        withStarterOff(4).run(context -> {
+            block();
+            send(1, 2, 3, -4);
+            proceed.release();
+
+            assertReplies("ack", "ack", "ack", "ack", "nack");
+            assertThat(calls).contains(List.of(1, 2));
+        });
     }
 
     @Test

@@ -97,6 +97,12 @@ public final class Subscription {
         return false;
     }
 
+    /** Whether a stop could wait for a call of this length, and keep most of its time for the messages that it has to handle. */
+    public boolean stopCanWaitFor(Duration call, PubsubMessage message) {
+        boolean hasDeadLetterPolicy = attemptOf(message) > 0;
+        return !hasDeadLetterPolicy || call.compareTo(timeToFinish().dividedBy(4)) <= 0;
+    }
+
     /** Whether the term has time for another message. A leader that can't renew has only the drain timeout left. */
     private static boolean hasTimeForMessage(LeaderLease lease) {
         Duration remaining = lease.current().map(Lease::remaining).orElse(Duration.ZERO);
