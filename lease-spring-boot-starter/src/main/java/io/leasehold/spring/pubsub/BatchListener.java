@@ -6,6 +6,7 @@ import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.pubsub.internal.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     private final BatchQueue queue;
     private final BatchSplitter splitter;
 
-    /** Whether the latest failed batch or part had bad data, and was fast enough to be split. */
+    /** Whether the latest failed batch or part had bad data, and a stop could afford its parts. */
     private volatile boolean maySplit;
 
     BatchListener(
@@ -72,7 +73,14 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     /** A part can fail again. In an outage, that can cost another timeout, and a stop could run out of time. */
     @Override
     public boolean retriesInParts() {
-        return maySplit && isSubscribed();
+        return maySplit && isSubscribed() && !queue.anyWaiting(this::isAtRisk);
+    }
+
+    /** Whether the message may be good, and could be dead-lettered if a stop spent its time waiting for a part. */
+    private boolean isAtRisk(BasicAcknowledgeablePubsubMessage delivery) {
+        return followsLease()
+                && Subscription.mayBeLastAttempt(delivery.getPubsubMessage())
+                && !splitter.isRemembered(delivery);
     }
 
     @Override
@@ -93,13 +101,18 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
         } catch (Throwable failure) {
             PubsubMessage first = batch.get(0).getPubsubMessage();
             Duration took = Duration.ofNanos(runtime.nowNs() - begunNs);
-            maySplit = splitter.isBadData(failure) && stopCanWaitFor(took, first);
+            boolean badData = splitter.isBadData(failure);
+            maySplit = badData && stopCanWaitFor(took, first) && batch.stream().noneMatch(this::isAtRisk);
             refuseIfTermEnded(failure);
             if (retriesInParts()) {
                 log().addSplitBatch(first.getMessageId(), batch.size(), failure);
                 return splitter.split(batch);
             }
-            log().addBatch(first.getMessageId(), batch.size(), failure);
+            if (badData && isSubscribed()) {
+                log().addUnsplitBatch(first.getMessageId(), batch.size(), failure);
+            } else {
+                log().addBatch(first.getMessageId(), batch.size(), failure);
+            }
             return BatchQueue.oneByOne(batch);
         } finally {
             leave();

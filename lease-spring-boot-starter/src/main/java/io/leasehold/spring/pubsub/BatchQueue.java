@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 
 /**
  * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
@@ -83,6 +84,11 @@ final class BatchQueue {
     synchronized void nackUnaccepted() {
         parts.forEach(part -> part.removeIf(this::nackUnlessAccepted));
         waiting.values().removeIf(this::nackUnlessAccepted);
+    }
+
+    /** Whether a message that is waiting for a batch matches. */
+    synchronized boolean anyWaiting(Predicate<BasicAcknowledgeablePubsubMessage> condition) {
+        return waiting.values().stream().anyMatch(condition);
     }
 
     /** Returns false if no message was left. */

@@ -1,6 +1,7 @@
 package io.leasehold.spring.pubsub;
 
 import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConversionException;
 import io.leasehold.internal.Causes;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -17,7 +18,7 @@ final class BatchSplitter {
 
     private final List<Class<? extends Throwable>> types = new ArrayList<>();
 
-    /** The ids of the messages that have failed alone on bad data, in the order of their latest failure. */
+    /** The ids of the messages that were unreadable or have failed alone on bad data, in the order of their latest failure. */
     private final Set<String> badIds = new LinkedHashSet<>();
 
     synchronized void addType(Class<? extends Throwable> type) {
@@ -29,7 +30,7 @@ final class BatchSplitter {
     }
 
     synchronized void failedAlone(String id, Throwable failure) {
-        if (isBadData(failure)) {
+        if (!types.isEmpty() && (isBadData(failure) || failure instanceof PubSubMessageConversionException)) {
             badIds.remove(id);
             badIds.add(id);
             if (badIds.size() > REMEMBERED) {
@@ -56,7 +57,7 @@ final class BatchSplitter {
         return parts;
     }
 
-    private boolean isRemembered(BasicAcknowledgeablePubsubMessage delivery) {
+    synchronized boolean isRemembered(BasicAcknowledgeablePubsubMessage delivery) {
         return badIds.contains(delivery.getPubsubMessage().getMessageId());
     }
 }

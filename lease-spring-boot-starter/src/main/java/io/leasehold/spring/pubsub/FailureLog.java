@@ -49,6 +49,16 @@ final class FailureLog {
         addRetry(firstId, size, failure, "retries them in smaller batches");
     }
 
+    /** For a failure that {@code splitOn} names. */
+    void addUnsplitBatch(String firstId, int size, Throwable failure) {
+        addRetry(
+                firstId,
+                size,
+                failure,
+                "tries each one alone. The batch isn't split, because the call was slow or a message may be on its last"
+                        + " delivery attempt. See 'Splitting' in lease-spring-boot-starter/docs/pubsub-reference.md");
+    }
+
     /** If all retries succeed, only this entry shows why the listener is slow. */
     private void addRetry(String firstId, int size, Throwable failure, String retry) {
         entry(firstId, "batches with " + Causes.rootType(failure), failure)

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -203,19 +205,66 @@ class BatchSplittingTest extends BatchFixture {
         for (int number = 1; number <= messages; number++) {
             deliver(number < firstOnLastAttempt ? 2 : 5, number == 45 ? -number : number);
         }
-        send(999);
-        duringCall = numbers -> {
-            if (calls.size() == 3) {
-                begin(Stop.HAND_OVER).join();
-                // The stop's time is running once it has nacked the first delivery.
-                await().until(() -> replies.get(messages + 1).contains("nack"));
-            }
-            clock.advance(Duration.ofMillis(150L * numbers.size()));
-        };
+        handOverDuringFirstRetry(numbers -> 150L * numbers.size());
+
+        assertThat(replies.subList(1, messages + 1)).containsOnlyOnce(List.of("nack"));
+    }
+
+    /** The failure takes no time, but the first half would take 12.5 or 21 seconds, and a stop has 20. */
+    @ParameterizedTest
+    @CsvSource({"100, 51, 250", "110, 101, 420"})
+    void aStopAfterAFastFailureHasTimeForAllGoodMessagesOnTheirLastAttempt(
+            int messages, int firstOnLastAttempt, long rowMillis) {
+        startBlocked(container(100));
+        for (int number = 1; number <= messages; number++) {
+            deliver(number < firstOnLastAttempt ? 1 : 5, number == 100 ? -number : number);
+        }
+        handOverDuringFirstRetry(numbers -> numbers.contains(-100) ? 0 : rowMillis * numbers.size());
+
+        assertThat(IntStream.rangeClosed(firstOnLastAttempt, messages).filter(number -> number != 100))
+                .map(replies::get)
+                .containsOnly(List.of("ack"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 2", "5, 1", "6, 1"})
+    void aBatchIsNotSplitFromTheFifthAttemptOn(int attempt, int sizeOfRetry, CapturedOutput output) {
+        startBlocked(container(4));
+        deliver(attempt, 1, 2, 3, -4);
+        proceed.release();
+
+        assertReplies("ack", "ack", "ack", "ack", "nack");
+        assertThat(calls.get(2)).hasSize(sizeOfRetry);
+        assertThat(output.toString().contains("each one alone. The batch isn't split"))
+                .isEqualTo(sizeOfRetry == 1);
+    }
+
+    @Test
+    void aFifthAttemptThatArrivesBetweenTwoHalvesEndsTheSplittingUntilItIsHandled() {
+        startBlocked(container(4));
+        send(0, 1, 2, -3);
+        proceedToNextBlock();
+        proceedToNextBlock();
+        deliver(5, 4);
         proceed.release();
 
         awaitReplies();
-        assertThat(replies.subList(1, messages + 1)).containsOnlyOnce(List.of("nack"));
+        assertThat(calls).hasToString("[[0], [0, 1, 2, -3], [0, 1], [2], [-3], [4]]");
+        assertThat(callsFor(5, 6, 7, -8)).contains(List.of(5, 6));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-1", "{"})
+    void theFifthAttemptOfAKnownBadMessageDoesNotEndTheSplitting(String bad) {
+        start(container(8));
+        callsFor(bad);
+        block();
+        replies.add(pubSub.deliver("orders", bad.replace("-", ""), bad, Map.of("googclient_deliveryattempt", "5")));
+        send(2, 3, 4, -5);
+        proceed.release();
+
+        awaitReplies();
+        assertThat(calls).contains(List.of(2, 3));
     }
 
     /** The attempt is zero without a dead-letter topic. */
@@ -235,7 +284,7 @@ class BatchSplittingTest extends BatchFixture {
     void withTheStarterTurnedOffABatchWithADeadLetterTopicIsSplit() {
         withStarterOff(4).run(context -> {
             block();
-            send(1, 2, 3, -4);
+            deliver(5, 1, 2, 3, -4);
             proceed.release();
 
             assertReplies("ack", "ack", "ack", "ack", "nack");
@@ -283,6 +332,20 @@ class BatchSplittingTest extends BatchFixture {
                     .isThrownBy(() -> container.splitOn(IOException.class))
                     .withMessageContainingAll("splitOn", "'orders'", "@Bean method");
         }
+    }
+
+    private void handOverDuringFirstRetry(ToLongFunction<List<Integer>> callMillis) {
+        send(999);
+        duringCall = numbers -> {
+            if (calls.size() == 3) {
+                begin(Stop.HAND_OVER).join();
+                // The stop's time is running once it has nacked the first delivery.
+                await().until(() -> replies.get(replies.size() - 1).contains("nack"));
+            }
+            clock.advance(Duration.ofMillis(callMillis.applyAsLong(numbers)));
+        };
+        proceed.release();
+        awaitReplies();
     }
 
     private void failFor(int number, RuntimeException failure) {

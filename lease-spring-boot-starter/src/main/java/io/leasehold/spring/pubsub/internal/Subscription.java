@@ -37,6 +37,9 @@ public final class Subscription {
             "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count";
     public static final long DEFAULT_PREFETCH = 1000;
 
+    /** The lowest limit that a dead-letter policy can have. A message doesn't show the actual one. */
+    private static final int FEWEST_ATTEMPTS = 5;
+
     private final String listener;
     private final Supplier<LeaderLease> lease;
     private final LeaseRuntime runtime;
@@ -145,6 +148,11 @@ public final class Subscription {
         FlowControlSettings settings = current == null ? null : current.getFlowControlSettings();
         Long limit = settings == null ? null : settings.getMaxOutstandingElementCount();
         return limit == null ? Long.MAX_VALUE : limit;
+    }
+
+    /** Whether a nack could send the message to the dead-letter topic. */
+    public static boolean mayBeLastAttempt(PubsubMessage message) {
+        return attemptOf(message) >= FEWEST_ATTEMPTS;
     }
 
     /** Zero if the subscription has no dead-letter policy. */
