@@ -73,11 +73,12 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     /** A part can fail again. In an outage, that can cost another timeout, and a stop could run out of time. */
     @Override
     public boolean retriesInParts() {
-        return maySplit && isSubscribed() && !queue.anyWaiting(this::isAtRisk);
+        return maySplit && isSubscribed() && !queue.hasMessageAtRisk();
     }
 
-    /** Whether the message may be good, and could be dead-lettered if a stop spent its time waiting for a part. */
-    private boolean isAtRisk(BasicAcknowledgeablePubsubMessage delivery) {
+    /** Every bad message reaches its last attempt, so counting the remembered ones would prevent most splits. */
+    @Override
+    public boolean isAtRisk(BasicAcknowledgeablePubsubMessage delivery) {
         return followsLease()
                 && Subscription.mayBeLastAttempt(delivery.getPubsubMessage())
                 && !splitter.isRemembered(delivery);

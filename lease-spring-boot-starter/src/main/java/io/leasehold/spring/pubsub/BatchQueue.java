@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Future;
-import java.util.function.Predicate;
 
 /**
  * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
@@ -35,6 +34,9 @@ final class BatchQueue {
         /** False if the messages of all pending parts are to be retried one by one. Doesn't block. */
         boolean retriesInParts();
 
+        /** Whether the message could be lost if a stop spent its time waiting for a part. Doesn't block. */
+        boolean isAtRisk(BasicAcknowledgeablePubsubMessage delivery);
+
         /** Handles the message, and replies to it. */
         void handleAlone(BasicAcknowledgeablePubsubMessage delivery);
 
@@ -50,6 +52,9 @@ final class BatchQueue {
     /** The messages that the last batch has left. */
     private final Deque<Queue<BasicAcknowledgeablePubsubMessage>> parts = new ArrayDeque<>();
 
+    /** Keys of {@link #waiting}. A search of a long queue before each part could take longer than the part's call. */
+    private final Queue<Object> keysAtRisk = new ArrayDeque<>();
+
     private boolean hasWorker;
 
     BatchQueue(int maxSize, Listener listener, LeaseRuntime runtime) {
@@ -63,7 +68,11 @@ final class BatchQueue {
             if (nackUnlessAccepted(delivery)) {
                 return;
             }
-            waiting.merge(keyOf(delivery.getPubsubMessage()), delivery, RepeatedDelivery::of);
+            Object key = keyOf(delivery.getPubsubMessage());
+            waiting.merge(key, delivery, RepeatedDelivery::of);
+            if (listener.isAtRisk(delivery)) {
+                keysAtRisk.add(key);
+            }
             if (hasWorker) {
                 return;
             }
@@ -86,9 +95,9 @@ final class BatchQueue {
         waiting.values().removeIf(this::nackUnlessAccepted);
     }
 
-    /** Whether a message that is waiting for a batch matches. */
-    synchronized boolean anyWaiting(Predicate<BasicAcknowledgeablePubsubMessage> condition) {
-        return waiting.values().stream().anyMatch(condition);
+    /** Whether a message that is waiting for a batch was at risk when it arrived. */
+    synchronized boolean hasMessageAtRisk() {
+        return !keysAtRisk.isEmpty();
     }
 
     /** Returns false if no message was left. */
@@ -129,6 +138,9 @@ final class BatchQueue {
         }
         if (next.isEmpty()) {
             next = take(waiting.values(), maxSize);
+        }
+        while (!keysAtRisk.isEmpty() && !waiting.containsKey(keysAtRisk.element())) {
+            keysAtRisk.remove();
         }
         hasWorker = !next.isEmpty();
         return next;
