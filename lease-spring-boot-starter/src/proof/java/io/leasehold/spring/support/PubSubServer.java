@@ -40,10 +40,15 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A fake of one Pub/Sub subscription, on loopback. No deadline expires by itself, so a forgotten message stays stuck. */
+/**
+ * A fake of one Pub/Sub subscription, on loopback. A message that a client has received never expires, so a forgotten one stays
+ * stuck. One that was on its way when its stream closed returns after ten seconds, which is Pub/Sub's shortest deadline.
+ */
 public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implements AutoCloseable {
     /** A polled message has no stream. */
     private record Delivery(String text, @Nullable Pull pull) {}
@@ -203,9 +208,13 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     }
 
     /** Lets the deadline pass for messages that were on their way when their stream closed. */
-    public synchronized void expireUnreceived() {
+    public void expireUnreceived() {
+        expireUnreceived(delivery -> !pulls.contains(delivery.pull()));
+    }
+
+    private synchronized void expireUnreceived(Predicate<Delivery> isDue) {
         Map.copyOf(outstanding).forEach((id, delivery) -> {
-            if (!received.contains(id) && !pulls.contains(delivery.pull())) {
+            if (!received.contains(id) && isDue.test(delivery)) {
                 settle(id, backlog);
             }
         });
@@ -356,6 +365,9 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
             synchronized (PubSubServer.this) {
                 pulls.remove(this);
             }
+            // A nack can overtake the end of its stream, and the message is then delivered to that stream again.
+            CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS)
+                    .execute(() -> expireUnreceived(delivery -> equals(delivery.pull())));
         }
     }
 }
