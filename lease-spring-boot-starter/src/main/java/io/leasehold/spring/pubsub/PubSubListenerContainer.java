@@ -196,7 +196,7 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
     /**
      * Names the failures that mean bad data, such as Spring's {@code DataIntegrityViolationException}. A batch that fails with one of
      * them is split until each bad message is alone. After any other failure, and during a stop, messages are retried one by one.
-     * With a dead-letter topic, a slow call or a message's fifth delivery attempt can also prevent a split.
+     * With a dead-letter topic, a slow call or a fifth or later delivery attempt can also prevent a split.
      *
      * <p><b>Name only types that an outage never throws.</b> Splitting saves calls if few messages are bad, but a good message can reach
      * the handler more often. A failed message returns sooner, so give the subscription a retry policy.
