@@ -97,6 +97,8 @@ final class Session implements SqlSession, AutoCloseable {
     /** Returns the statement that subscribes. If it fails, the session has to be closed. */
     private String beginListening(String channel) throws SQLException {
         Notices notices = Objects.requireNonNull(notices());
+        // Runs after the unlisten. The driver would keep unread notifications for the connection's next user.
+        undo.push(() -> notices.received(connection));
         executeOnClose(notices.unlisten(channel));
         listens = true;
         return notices.listen(channel);

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
 
 @Tag("servers")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
@@ -161,6 +163,21 @@ class PostgresWatchTest {
         try (var connection = pool.getConnection();
                 var result = connection.createStatement().executeQuery("select pg_listening_channels()")) {
             assertThat(result.next()).isFalse();
+        }
+    }
+
+    @Test
+    void theNextUserOfAConnectionGetsOnlyItsOwnNotifications() throws Exception {
+        try (Session session = new Session(pool.getConnection(), TestDatabase.PATIENT, "hand_overs")) {
+            session.execute("notify hand_overs");
+        }
+        try (Connection connection = pool.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("listen prices; notify prices");
+
+            assertThat(connection.unwrap(PGConnection.class).getNotifications())
+                    .extracting(PGNotification::getName)
+                    .containsExactly("prices");
         }
     }
 
