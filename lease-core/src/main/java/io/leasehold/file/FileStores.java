@@ -8,7 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates stores for leases and their states in directories that all instances share. See {@code docs/files.md} for the
+ * Creates stores for leases and their states in directories that all instances share. See
+ * {@code lease-core/docs/files.md} for the
  * requirements.
  */
 public final class FileStores {

@@ -7,11 +7,12 @@ public final class ChangeAdvice {
 
     /** Follows a remedy that moves a lease or its state. */
     public static final String BEFORE_A_MOVE =
-            " Before you move a lease in use or its state, follow recovery.md: a restart or a rolling update can repeat work.";
+            " Before you move a lease in use or its state, follow lease-core/docs/recovery.md: a restart or a"
+                    + " rolling update can repeat work.";
 
     /** Follows the advice to restore a damaged state. */
     public static final String BEFORE_A_DELETION =
-            " To delete it instead, follow recovery.md: all work then runs again.";
+            " To delete it instead, follow lease-core/docs/recovery.md: all work then runs again.";
 
     /** Follows the report of a term that has begun without its checkpoints. */
     public static final String AFTER_A_LOSS =

@@ -50,7 +50,7 @@ final class Remedies {
             case NO_TABLE ->
                 "There is no table " + table + " that this user can see. For a new lease or a planned move, set"
                         + " lease.jdbc.initialize-schema=always (with spring-boot-starter-jdbc), or run the jar's script"
-                        + " io/leasehold/jdbc/schema-<database>.sql. Otherwise follow recovery.md: new tables can repeat work."
+                        + " io/leasehold/jdbc/schema-<database>.sql. Otherwise follow lease-core/docs/recovery.md: new tables can repeat work."
                         + " In a test, use @LeaseTest.";
             case OTHER_COLUMNS ->
                 isFormat1.getAsBoolean()

@@ -27,7 +27,7 @@
  * <p>If an instance stops or fails, another one wins the election for its member lease ({@code MemberLeases.reconcile}).
  * The winner takes that lease's partitions, and transfers them before their work begins. Then it releases the lease.
  *
- * <p>{@code docs/protocol.md} has the stored format and the safety rules.
+ * <p>{@code lease-core/docs/protocol.md} has the stored format and the safety rules.
  */
 @NullMarked
 package io.leasehold.internal.partition;

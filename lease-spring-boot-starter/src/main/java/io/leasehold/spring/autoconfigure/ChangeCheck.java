@@ -136,7 +136,8 @@ record ChangeCheck(
         LOG.warn(
                 "Lease {} is new, and no checkpoints are copied from {}. If you are moving the state, import it now. To"
                         + " go back instead, stop all instances first, because a rolling update would have two leaders. {} to keep"
-                        + " that lease. Any work done under the new lease is then repeated. See deployments.md.",
+                        + " that lease. Any work done under the new lease is then repeated. See"
+                        + " lease-spring-boot-starter/docs/deployments.md.",
                 name,
                 former.description,
                 former.remedy);

@@ -99,7 +99,8 @@ final class PropertyWarnings {
                 .findFirst()
                 .ifPresent(mistake -> LOG.warn(
                         "{} is '{}', which {}. Instances with the intended value don't share this lease or its state."
-                                + " Correct the value, unless a lease in use already has it. To move such a lease, follow recovery.md.",
+                                + " Correct the value, unless a lease in use already has it. To move such a lease,"
+                                + " follow lease-core/docs/recovery.md.",
                         printable(subject),
                         printable(value),
                         mistake.description()));

@@ -141,7 +141,7 @@ final class StoreAdvice {
                     DATA_SOURCE + ". Spring Boot creates none, because the application has an R2DBC ConnectionFactory",
                     (hasStarter ? "" : addStarter + " ")
                             + "Define a small DataSource for the lease with @Bean(defaultCandidate = false), as the section"
-                            + " R2DBC of the manual's page \"The database store\" shows. Without that attribute, Spring Boot"
+                            + " R2DBC of lease-core/docs/jdbc.md shows. Without that attribute, Spring Boot"
                             + " adds a second transaction manager, which breaks @Transactional. R2DBC transactions aren't"
                             + " fenced.");
         }

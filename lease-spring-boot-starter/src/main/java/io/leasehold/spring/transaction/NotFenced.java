@@ -42,7 +42,7 @@ enum NotFenced {
 
     /** No instance can detect most changes of a lease's store. */
     private static final String IN_USE =
-            " For a lease in use, follow recovery.md: a rolling update can have two leaders";
+            " For a lease in use, follow lease-core/docs/recovery.md: a rolling update can have two leaders";
 
     private final String reason;
 

@@ -159,11 +159,13 @@ class ConfigurationChangesTest {
         LeaseStore lease = lead("file", "state.path=$DIR/moved").getBean(LeaseStore.class);
         await().until(() -> requireNonNull(lease.read().record()).state().epoch() > 1);
 
-        assertThatThrownBy(() -> instances.start("file", "")).hasStackTraceContaining("follow recovery.md");
+        assertThatThrownBy(() -> instances.start("file", ""))
+                .hasStackTraceContaining("follow lease-core/docs/recovery.md");
     }
 
     @ParameterizedTest
-    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, follow recovery.md"})
+    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, follow lease-core/docs/recovery.md"
+    })
     void theCheckCommandFailsWhereTheStartWould(String change, String text, CapturedOutput log) throws Exception {
         lead("jdbc", "");
         List<Integer> exitCodes = new ArrayList<>();
@@ -178,7 +180,8 @@ class ConfigurationChangesTest {
 
     /** Spring caches the contexts of earlier tests, and before Spring Boot 4 they keep their leases. */
     @ParameterizedTest
-    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, follow recovery.md"})
+    @CsvSource({"leases.orders.partitions=1, still holds", "jdbc.state-table=other, follow lease-core/docs/recovery.md"
+    })
     void theContextOfATestStartsWithAWarning(String change, String text, CapturedOutput log) throws Exception {
         lead("jdbc", "");
         instances.markAsTests();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LinksTest {
-    private static final Pattern PAGE_IN_SOURCE = Pattern.compile("lease-[a-z-]+/docs/[a-z-]+\\.md");
+    private static final Pattern PAGE_IN_SOURCE = Pattern.compile("lease-[a-z-]+/docs/[a-z0-9-]+\\.md");
 
     @Test
     void everyRelativeLinkHasATarget() {
@@ -36,6 +36,16 @@ class LinksTest {
         assertThat(named)
                 .isNotEmpty()
                 .allSatisfy(page -> assertThat(Manual.ROOT.resolve(page)).exists());
+    }
+
+    @Test
+    void theLibraryNamesEachPageWithItsDirectory() {
+        assertThat(Stream.of("lease-core", "lease-spring-boot-starter")
+                        .flatMap(module -> Manual.files(Manual.ROOT.resolve(module + "/src/main"), ".java"))
+                        .flatMap(source -> Page.read(source).text().lines())
+                        .filter(line -> line.contains(".md")))
+                .isNotEmpty()
+                .allSatisfy(line -> assertThat(line).containsPattern(PAGE_IN_SOURCE));
     }
 
     @Test
