@@ -21,7 +21,7 @@ import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Warns at startup about deprecated properties, and about settings whose meaning has changed since the first release.
+ * Warns at startup about deprecated properties, and about settings whose meaning has changed since Preview 1.
  */
 final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent>, Ordered {
     private static final Logger LOG = LoggerFactory.getLogger(UpgradeWarnings.class);
@@ -56,7 +56,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         context.getBeanProvider(ListenerSource.class).stream()
                 .flatMap(ListenerSource::containers)
                 .filter(container -> !(container instanceof OptionalContainer optional && optional.isUnused()))
-                // The first release selected Spring Integration endpoints only by their role.
+                // Preview 1 selected Spring Integration endpoints only by their role.
                 .filter(container -> !(container instanceof EndpointContainer)
                         || container.name().startsWith(ListenerNames.ROLE))
                 .map(ListenerContainer::name)
@@ -101,7 +101,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         if (role == null) {
             if (everywhere.contains(ListenerNames.ROLE + name)) {
                 LOG.warn(
-                        "The endpoints with the role '{}' don't follow the lease of that name, as they did in the first release."
+                        "The endpoints with the role '{}' don't follow the lease of that name, as they did in Preview 1."
                                 + " To run them on the leader only, add role:{} to {}listeners. Otherwise, rename the role",
                         name,
                         name,
@@ -134,7 +134,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
             LOG.info(
                     "lease.listeners is not set, so the listeners {} run on every instance. If you intend that, set"
                             + " lease.listeners to an empty value. To run a listener on the leader only, annotate it with"
-                            + " @LeaderOnly. If you are upgrading from the first release, which ran all listeners on the"
+                            + " @LeaderOnly. If you are upgrading from Preview 1, which ran all listeners on the"
                             + " leader only, set lease.listeners=* to keep that",
                     listeners);
         }
@@ -145,7 +145,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         if (settings != null
                 && leases.stream().noneMatch(lease -> lease.lease().settings().equals(settings))) {
             LOG.warn(
-                    "The LeaseSettings bean for '{}' doesn't configure the starter's lease, as it did in the first release."
+                    "The LeaseSettings bean for '{}' doesn't configure the starter's lease, as it did in Preview 1."
                             + " Set lease.name, lease.ttl and the other properties, or define a LeaderLease bean",
                     settings.name());
         }

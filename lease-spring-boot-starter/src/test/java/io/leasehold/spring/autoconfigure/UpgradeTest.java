@@ -109,12 +109,12 @@ class UpgradeTest {
     @Test
     void aRoleWithTheNameOfTheLeaseIsReportedUntilItFollows(CapturedOutput output) {
         for (String listeners : List.of("role:orders", "")) {
-            assertThat(output).doesNotContain("the first release");
+            assertThat(output).doesNotContain("Preview 1");
             standby.withBean(RoleEndpoint.class, "orders")
                     .withPropertyValues("lease.listeners=" + listeners)
                     .run(context -> assertThat(context).hasNotFailed());
         }
-        assertThat(output).containsPattern("WARN.*the first release.*add role:orders to lease.listeners");
+        assertThat(output).containsPattern("WARN.*Preview 1.*add role:orders to lease.listeners");
     }
 
     @Test
@@ -126,11 +126,11 @@ class UpgradeTest {
                     .withPropertyValues(property)
                     .run(context -> assertThat(context).hasNotFailed());
         }
-        assertThat(output).doesNotContain("the first release");
+        assertThat(output).doesNotContain("Preview 1");
 
         listening.run(context -> assertThat(output)
                 .containsPattern(
-                        "INFO.*\\[prices] run on every instance.*@LeaderOnly.*the first release.*lease.listeners=\\*"));
+                        "INFO.*\\[prices] run on every instance.*@LeaderOnly.*Preview 1.*lease.listeners=\\*"));
     }
 
     @Test
@@ -140,7 +140,7 @@ class UpgradeTest {
         unused.setConnectionFactory(new LettuceConnectionFactory());
         standby.withBean(RedisMessageListenerContainer.class, () -> unused)
                 .run(context -> assertThat(unused.isRunning()).isTrue());
-        assertThat(output).doesNotContain("the first release");
+        assertThat(output).doesNotContain("Preview 1");
     }
 
     @ParameterizedTest
