@@ -24,7 +24,7 @@ final class Format1Table {
     }
 
     static String remedy(String table) {
-        return "The table " + table + " doesn't have the expected columns. If it lacks the columns state, process and"
+        return "If the table lacks the columns state, process and"
                 + " terms, add them with the script io/leasehold/jdbc/migrate-1-to-2-<database>.sql"
                 + (table.equals("lease") ? "" : ", with " + table + " as the table name")
                 + ", or set lease.jdbc.initialize-schema to always. See lease-core/docs/older-releases.md.";

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The remedies for database failures. They appear in retry warnings and in startup failures. */
 final class Remedies {
+    private record Misconfiguration(String problem, String action) {}
+
     private final String table;
     private final String property;
     private final BooleanSupplier isFormat1;
@@ -33,34 +35,49 @@ final class Remedies {
      * @throws LeaseConfigurationException if the table, a column or a permission is missing
      */
     void requireSuitable(SQLException failure, String what) {
-        SqlFailure kind = SqlFailure.of(failure);
-        String advice = of(failure);
-        boolean isMisconfiguration =
-                kind == SqlFailure.NO_TABLE || kind == SqlFailure.OTHER_COLUMNS || kind == SqlFailure.DENIED;
-        if (isMisconfiguration && advice != null) {
+        Misconfiguration found = misconfiguration(failure);
+        if (found != null) {
             throw Refusals.store(
-                    "The table cannot be used for " + what + ": " + Causes.summary(failure) + ".", advice, failure);
+                    found.problem() + " The check of " + what + " failed: " + Causes.summary(failure) + ".",
+                    found.action(),
+                    failure);
         }
     }
 
-    /** Returns the remedy for a failure, or null if none is known. */
-    @Nullable
-    String of(SQLException failure) {
+    private @Nullable Misconfiguration misconfiguration(SQLException failure) {
         return switch (SqlFailure.of(failure)) {
             case NO_TABLE ->
-                "There is no table " + table + " that this user can see. For a new lease or a planned move, set"
-                        + " lease.jdbc.initialize-schema=always (with spring-boot-starter-jdbc), or run the jar's script"
-                        + " io/leasehold/jdbc/schema-<database>.sql. Otherwise follow lease-core/docs/recovery.md: new tables can repeat work."
-                        + " In a test, use @LeaseTest.";
+                new Misconfiguration(
+                        "There is no table " + table + " that this user can see.",
+                        "For a new lease or a planned move, set lease.jdbc.initialize-schema=always (with"
+                                + " spring-boot-starter-jdbc), or run the jar's script io/leasehold/jdbc/schema-<database>.sql."
+                                + " Otherwise follow lease-core/docs/recovery.md: new tables can repeat work."
+                                + " In a test, use @LeaseTest.");
             case OTHER_COLUMNS ->
-                isFormat1.getAsBoolean()
-                        ? Format1Table.remedy(table)
-                        : "The table " + table + " doesn't have the columns that Leasehold needs. If it belongs to your"
-                                + " application and the lease is new, choose another name with " + property
-                                + ", or without Spring in JdbcStores.Options. Otherwise compare it with the script"
-                                + " io/leasehold/jdbc/schema-<database>.sql of the library's jar.";
+                new Misconfiguration(
+                        "The table " + table + " doesn't have the columns that Leasehold needs.",
+                        isFormat1.getAsBoolean()
+                                ? Format1Table.remedy(table)
+                                : "If the table belongs to your application and the lease is new, choose another name with "
+                                        + property
+                                        + ", or without Spring in JdbcStores.Options. Otherwise compare it with"
+                                        + " the script io/leasehold/jdbc/schema-<database>.sql of the library's jar.");
             case DENIED ->
-                "The database user lacks a permission on table " + table + ". Grant it select, insert and update.";
+                new Misconfiguration(
+                        "The database user lacks a permission on table " + table + ".",
+                        "Grant the user select, insert and update.");
+            default -> null;
+        };
+    }
+
+    /** Returns the cause of a failure and its remedy, or null if none is known. */
+    @Nullable
+    String of(SQLException failure) {
+        Misconfiguration found = misconfiguration(failure);
+        if (found != null) {
+            return found.problem() + " " + found.action();
+        }
+        return switch (SqlFailure.of(failure)) {
             case LOGIN_REFUSED ->
                 "The database refuses the login (" + SqlFailure.code(failure)
                         + "). Check the user and the password of the"
@@ -73,8 +90,7 @@ final class Remedies {
                 "The database rejects writes, because it is a replica or was set to read-only. This doesn't mean that"
                         + " the lease is free. Connect to the primary, or wait until it accepts writes again.";
             case POOLER -> "The server and the driver disagree about a prepared statement. " + SqlFailure.POOLER_ADVICE;
-            case DUPLICATE, CONFLICT, ABORTED, OTHER ->
-                failure instanceof TableCheck.MissingKey ? failure.getMessage() : null;
+            default -> failure instanceof TableCheck.MissingKey ? failure.getMessage() : null;
         };
     }
 }

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -160,6 +161,21 @@ class DatabaseFailuresTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "42P01, There is no table lease_state, For a new lease",
+        "42703, The table lease_state doesn't have, If the table belongs",
+        "42501, The database user lacks, Grant the user"
+    })
+    void aStartupFailureSeparatesTheProblemFromTheAction(String state, String problem, String action) {
+        assertThatThrownBy(() -> Remedies.forStates("lease_state")
+                        .requireSuitable(new SQLException("refused", state), "the state"))
+                .isInstanceOfSatisfying(LeaseConfigurationException.class, refusal -> {
+                    assertThat(refusal.problem()).startsWith(problem).contains("refused");
+                    assertThat(refusal.action()).startsWith(action);
+                });
+    }
+
+    @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8"})
     @Tag("full")
     void aPermissionThatIsMissingIsNamed(TestDatabase database) throws Exception {
@@ -174,7 +190,7 @@ class DatabaseFailuresTest {
                     .isInstanceOf(LeaseConfigurationException.class)
                     .hasMessageContaining("lacks a permission on table lease");
             assertThatThrownBy(() -> store.replace(store.read(), claim("a", 1)))
-                    .hasMessageContaining("Grant it select, insert and update");
+                    .hasMessageContaining("Grant the user select, insert and update");
         }
     }
 
@@ -207,7 +223,7 @@ class DatabaseFailuresTest {
         try (LeaseStore store = new JdbcStores(database.pool(), ownTables).lease(name)) {
             assertThatThrownBy(store::read)
                     .isInstanceOf(LeaseStoreException.class)
-                    .hasMessageContaining("doesn't have the expected columns")
+                    .hasMessageContaining("doesn't have the columns that Leasehold needs")
                     .hasStackTraceContaining("epoch");
         }
     }

@@ -194,7 +194,7 @@ class LeaseJdbcAutoConfigurationTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .isInstanceOf(LeaseConfigurationException.class)
-                        .hasMessageContaining("Grant it select, insert and update"));
+                        .hasMessageContaining("Grant the user select, insert and update"));
     }
 
     /** Two that begin at once: PostgreSQL refuses the slower one though it says "if not exists", for each table anew. */
