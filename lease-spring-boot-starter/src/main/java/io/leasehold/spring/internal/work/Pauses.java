@@ -58,7 +58,13 @@ public final class Pauses {
     synchronized void beginTerm(Lease term) {
         latest = read(term);
         if (!latest.since.isEmpty()) {
-            LOG.info("{}: the work {} is paused until it is resumed", term, latest.since.keySet());
+            Instant started = startedPaused;
+            boolean isByProperty = started != null && started.equals(latest.since.get(ALL));
+            LOG.info(
+                    "{}: the work {} is paused until it is resumed{}",
+                    term,
+                    latest.since.keySet(),
+                    isByProperty ? ", because lease.start-paused is true" : "");
         }
     }
 

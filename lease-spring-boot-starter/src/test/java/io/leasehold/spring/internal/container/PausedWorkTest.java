@@ -116,6 +116,23 @@ class PausedWorkTest {
 
     @Test
     @Tag("slow")
+    void theLogNamesStartPausedOnlyIfItCausesThePause(CapturedOutput log) {
+        try (Replica leader = lead("lease.start-paused=true");
+                Replica standby = start(List.of("lease.start-paused=true"), new FakeContainer("queue"))) {
+            assertThat(log).contains("[*] is paused until it is resumed, because lease.start-paused is true");
+            lifecycle(leader).resume(ALL_WORK);
+            lifecycle(leader).pause("queue");
+
+            leader.lease().rest(Duration.ofDays(1));
+
+            await().until(standby.lease()::isHeld);
+            await().untilAsserted(() -> assertThat(log).contains("[queue] is paused until it is resumed"));
+            assertThat(log).containsOnlyOnce("because lease.start-paused");
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void aLeaseWithoutAStateRefusesAPause() {
         try (Replica leader = Replica.start(leases, queue)) {
             await().until(queue::isRunning);
