@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -185,22 +186,24 @@ final class Leases {
             LeaseSettings shared, int count, Partitions.Stores first, Partitions.Handler handler) {
         Supplier<Partitions.Stores> firstStores = firstStores(shared.named(shared.name() + FIRST_SUFFIX), first);
         boolean hasCheckpoints = properties.isPartitioned(shared.name());
-        Partitions partitions = new Partitions(
-                shared,
-                count,
-                properties.weight(),
-                settings -> {
-                    Partitions.Stores own = settings.name().equals(shared.name() + FIRST_SUFFIX)
-                            ? firstStores.get()
-                            : furtherStores(settings);
-                    return properties.store() == Store.NONE
-                            ? new Partitions.Stores(
-                                    new SingleInstanceStore(
-                                            own.lease(), own.state(), hasCheckpoints, LeaseRuntime.of(context)),
-                                    own.state())
-                            : own;
-                },
-                handler);
+        Function<LeaseSettings, Partitions.Stores> ofMember = settings -> {
+            Partitions.Stores own =
+                    settings.name().equals(shared.name() + FIRST_SUFFIX) ? firstStores.get() : furtherStores(settings);
+            return properties.store() == Store.NONE
+                    ? new Partitions.Stores(
+                            new SingleInstanceStore(own.lease(), own.state(), hasCheckpoints, LeaseRuntime.of(context)),
+                            own.state())
+                    : own;
+        };
+        Partitions partitions;
+        try {
+            partitions = new Partitions(shared, count, properties.weight(), ofMember, handler);
+        } catch (LeaseConfigurationException e) {
+            // The problem begins with the setting, which is the last part of the key.
+            String prefix =
+                    "partitions".equals(e.setting()) ? spec(shared.name()).ownKey("") : "lease.";
+            throw new LeaseConfigurationException("The property " + prefix + e.problem(), e.action(), e);
+        }
         partitions.joinTransactions(
                 new PartitionWork(context.getBeanProvider(Transactions.class).getIfAvailable(() -> Transactions.NONE)));
         partitions.prepareLeases(crashDetection());

@@ -61,6 +61,14 @@ class PartitionPropertiesTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"lease.leases.feeds.partitions, 0", "lease.leases.outbox.partitions, 100000", "lease.weight, 0"})
+    void aNumberOutOfRangeIsRefusedWithItsFullKey(String property, String value) {
+        runner.withPropertyValues(property + "=" + value)
+                .run(context -> assertThat(context.getStartupFailure())
+                        .hasMessageContaining("The property " + property + " is " + value + ": it must be between 1"));
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"lease.stuck-after", "lease.partition-records", "lease.leases.feeds.partition-records"})
     void aValueOfAnotherTypeIsRefused(String property) {
         runner.withPropertyValues(property + "=later")
