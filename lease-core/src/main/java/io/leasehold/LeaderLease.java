@@ -310,7 +310,7 @@ public final class LeaderLease implements AutoCloseable {
      */
     public LeaderState state() {
         if (stateStore == null) {
-            throw new IllegalStateException("Lease " + settings.name() + " has no state store");
+            throw Lease.noStateStore(settings.name());
         }
         return currentState;
     }

@@ -70,9 +70,16 @@ public final class Lease {
      */
     public LeaderState state() {
         if (state == null) {
-            throw new IllegalStateException("Lease " + name() + " has no state store");
+            throw noStateStore(name());
         }
         return state;
+    }
+
+    static IllegalStateException noStateStore(String name) {
+        return new IllegalStateException(
+                "Lease " + name + " has no state store, so it can't read or commit checkpoints."
+                        + " If lease.state.store is none, remove that property or restore its earlier value. If your code creates"
+                        + " the LeaderLease or its LeaseStore, provide a StateStore too.");
     }
 
     @Override

@@ -254,6 +254,6 @@ class TermTest {
         assertThatThrownBy(Internals.LEASES.create(lease, null)::state)
                 .isInstanceOf(IllegalStateException.class)
                 .isNotInstanceOf(NotHolderException.class)
-                .hasMessage("Lease orders has no state store");
+                .hasMessageContainingAll("Lease orders has no state store", "lease.state.store is none");
     }
 }

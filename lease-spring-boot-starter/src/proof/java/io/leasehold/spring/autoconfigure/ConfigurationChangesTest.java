@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
@@ -99,6 +100,21 @@ class ConfigurationChangesTest {
 
         await().until(() -> checkpoints(moved).contains("17"));
         assertThat(log).contains("exists twice");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "jdbc"})
+    void aLeaderWithoutAStateNamesThePropertyAndLeavesTheCheckpointsIntact(String store) throws Exception {
+        var old = lead(store, "");
+        var stateless = instances.start(store, "state.store=none");
+        LeaderLease lease = stateless.getBean(LeaderLease.class);
+        assertThat(lease.isHeld()).isFalse();
+        old.close();
+        await().until(lease::isHeld);
+
+        assertThatThrownBy(lease::state).hasMessageContaining("If lease.state.store is none, remove that property");
+
+        assertTakesOver(stateless, instances.start(store, ""));
     }
 
     @Test
