@@ -327,8 +327,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
         return new StateStoreException("The state at " + store.location() + " was deleted or set back. Transactions"
                 + " can't include it until the leader checks it at its next renewal. This also happens if the"
                 + " transaction began before the term, or its database has only a copy of the state. If a test has"
-                + " emptied the tables, set lease.store=none for it. Never do that in production with several"
-                + " instances, because each would lead.");
+                + " emptied the tables, use @LeaseTest for it.");
     }
 
     /** Whether the record is the result of the write, or of later writes that built on it. */

@@ -137,8 +137,7 @@ final class ConfiguredStores implements LeaseStores {
     private StoreFactory factory(String property, Store store) {
         StoreFactory factory = factories.get(StoreAdvice.key(store));
         if (factory == null) {
-            Store ofState = properties.state().store();
-            throw advice.unavailable(property, store, ofState != null && ofState != Store.NONE);
+            throw advice.unavailable(property, store);
         }
         return factory;
     }

@@ -237,7 +237,7 @@ record LeaseProperties(
      */
     record LeaderOnly(@DefaultValue("true") boolean enabled) {
         @Override
-        @DeprecatedConfigurationProperty(reason = "Use lease.store=none or lease.enabled=false in tests instead.")
+        @DeprecatedConfigurationProperty(reason = "Use @LeaseTest in tests instead.")
         public boolean enabled() {
             return enabled;
         }

@@ -67,8 +67,8 @@ final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBe
         if (!StarterSwitch.isOn(environment)) {
             return new FailureAnalysis(
                     need + "lease.enabled is false, so there is no lease.",
-                    "Remove lease.enabled=false. In a test or a local run, set lease.store=none instead. Never do that"
-                            + " in production with several instances, because each would lead.",
+                    "Remove lease.enabled=false. In a test, use @LeaseTest instead. In a local run, set lease.store=none."
+                            + " Never do that in production with several instances, because each would lead.",
                     cause);
         }
         return null;

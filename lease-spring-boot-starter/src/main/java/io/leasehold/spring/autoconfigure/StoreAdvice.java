@@ -82,12 +82,8 @@ final class StoreAdvice {
                 : "";
     }
 
-    /**
-     * The error for a selected store that isn't available. It names what is missing.
-     *
-     * @param hasStateStore whether {@code lease.state.store} names a store, which {@code lease.store=none} would still use
-     */
-    LeaseConfigurationException unavailable(String property, Store store, boolean hasStateStore) {
+    /** The error for a selected store that isn't available. It names what is missing. */
+    LeaseConfigurationException unavailable(String property, Store store) {
         Missing missing = missingFor(store);
         if (missing == null) {
             missing = new Missing(
@@ -100,9 +96,7 @@ final class StoreAdvice {
         return new LeaseConfigurationException(
                 property + " is '" + key(store) + "', which requires " + missing.requirement() + ".",
                 missing.remedy() + " For a new lease, you can also set " + property
-                        + " to another store.\n\nIn a test, set lease.store=none"
-                        + (hasStateStore ? " and an empty lease.state.store" : "")
-                        + ". Never do that in production with several instances, because each would lead.");
+                        + " to another store.\n\nIn a test, use @LeaseTest.");
     }
 
     private @Nullable Missing missingFor(Store store) {

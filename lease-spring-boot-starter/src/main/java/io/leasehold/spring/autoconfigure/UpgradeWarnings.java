@@ -75,7 +75,8 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
         if (!properties.leaderOnly().enabled()) {
             LOG.warn(
                     "lease.leader-only.enabled is false: @LeaderOnly methods run on every instance, and their transactions"
-                            + " aren't fenced. The property is deprecated. Remove it; in tests, set lease.store=none");
+                            + " aren't fenced. The property is deprecated. Remove it. In a test, use @LeaseTest, and"
+                            + " call grant() on its TestLease");
         }
         if (properties.verifyDelay() != null) {
             LOG.warn("lease.verify-delay is deprecated. Use lease.retry-delay");

@@ -64,11 +64,9 @@ class ExistingTestsTest {
             .withUserConfiguration(Transactions.class);
 
     @Test
-    void aContextWithoutADataSourceRunsWithTheNamedProperty(CapturedOutput output) {
-        withoutDatabase.run(context -> assertThat(context)
-                .getFailure()
-                .rootCause()
-                .hasMessageContaining("In a test, set lease.store=none. Never do that in production"));
+    void aContextWithoutADataSourceNamesTheAnnotationAndRunsWithoutAStore(CapturedOutput output) {
+        withoutDatabase.run(context ->
+                assertThat(context).getFailure().rootCause().hasMessageContaining("In a test, use @LeaseTest."));
 
         assertItWorks(withoutDatabase.withPropertyValues("lease.store=none"));
         assertThat(output).doesNotContain("is unknown and has no effect");
@@ -76,14 +74,14 @@ class ExistingTestsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"jdbc", "none"})
-    void aStoreOfTheStateIsNamedToo(String store) {
+    void anUnavailableStateStoreNamesTheAnnotationAndCanBeOverridden(String store) {
         ApplicationContextRunner application = configured(withoutDatabase, Map.of("lease.state.store", "jdbc"));
         application
                 .withPropertyValues("lease.store=" + store)
                 .run(context -> assertThat(context)
                         .getFailure()
                         .rootCause()
-                        .hasMessageContaining("In a test, set lease.store=none and an empty lease.state.store."));
+                        .hasMessageContaining("In a test, use @LeaseTest."));
 
         assertItWorks(application.withPropertyValues("lease.store=none", "lease.state.store="));
     }
@@ -112,7 +110,7 @@ class ExistingTestsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"delete from ", "truncate table "})
-    void emptiedTablesNameTheProperty(String cleaner) {
+    void emptiedTablesNameTheAnnotation(String cleaner) {
         withDatabase.run(context -> {
             Counter counter = context.getBean(Counter.class);
             await().until(() ->
@@ -122,7 +120,7 @@ class ExistingTestsTest {
 
             assertThatException()
                     .isThrownBy(counter::count)
-                    .withMessageContaining("If a test has emptied the tables, set lease.store=none");
+                    .withMessageContaining("If a test has emptied the tables, use @LeaseTest");
         });
     }
 
@@ -151,7 +149,9 @@ class ExistingTestsTest {
                         .web(WebApplicationType.NONE)
                         .run("--lease.enabled=false"));
 
-        assertThat(output).contains("The bean 'existingTestsTest.Counter' needs", "lease.store=none");
+        assertThat(output)
+                .contains(
+                        "The bean 'existingTestsTest.Counter' needs", "In a test, use @LeaseTest", "lease.store=none");
     }
 
     @Test
