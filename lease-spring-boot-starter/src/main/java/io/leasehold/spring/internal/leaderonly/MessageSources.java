@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -150,7 +151,12 @@ final class MessageSources {
             throw Refusals.listener(
                     "@LeaderOnly on " + handler + " has no effect: no known source delivers messages to the bean '"
                             + name + "'.",
-                    "Remove the annotation. Name the listener container in lease.listeners, or annotate the methods of the bean.");
+                    beans.isTypeMatch(name, Supplier.class)
+                            ? "If Spring Cloud Stream polls this Supplier, add its poller to lease.listeners when you remove"
+                                    + " the annotation, or every instance polls. The poller's name is that of the output"
+                                    + " binding plus _spca, by default " + name + "-out-0_spca. See"
+                                    + " lease-spring-boot-starter/docs/spring-integration.md."
+                            : "Remove the annotation. Name the listener container in lease.listeners, or annotate the methods of the bean.");
         }
     }
 
