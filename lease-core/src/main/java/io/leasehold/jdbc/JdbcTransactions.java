@@ -49,7 +49,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         try {
             return table.identity.isReachedBy(connection);
         } catch (SQLException e) {
-            throw store.failure("could not be looked up on a transaction's connection", e);
+            throw describe("could not be looked up on a transaction's connection", e);
         }
     }
 
@@ -58,7 +58,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         try {
             return table.identity.leadsElsewhere(connection, name);
         } catch (SQLException e) {
-            throw store.failure("could not be compared with the table of a transaction's connection", e);
+            throw describe("could not be compared with the table of a transaction's connection", e);
         }
     }
 
@@ -77,7 +77,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         try {
             new TermTag(store.dialect(), name, term).addTo(transaction);
         } catch (SQLException e) {
-            throw store.failure("could not tag a transaction", e);
+            throw describe("could not tag a transaction", e);
         }
     }
 
@@ -180,8 +180,20 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         return dialect;
     }
 
+    /** On the application's connection, two kinds of failure have other remedies than on the lease's own. */
+    private StateStoreException describe(String what, SQLException cause) {
+        return switch (SqlFailure.of(cause)) {
+            // The cause is omitted, because the driver attaches the earlier failure, which can quote a row.
+            case ABORTED -> new StateStoreException(Remedies.ABORTED_TRANSACTION);
+            case READ_ONLY ->
+                new StateStoreException(
+                        "The state at " + store.location() + " " + what + ": " + Remedies.READ_ONLY_TRANSACTION, cause);
+            default -> store.failure(what, cause);
+        };
+    }
+
     private StateStoreException failure(SQLException cause, boolean isOnlyFence) {
-        StateStoreException failure = store.failure("could not be locked or written by a transaction", cause);
+        StateStoreException failure = describe("could not be locked or written by a transaction", cause);
         return switch (SqlFailure.of(cause)) {
             case ABORTED -> TransactionFailure.aborted(failure);
             case CONFLICT -> {

@@ -160,7 +160,7 @@ class RoundTripsTest {
             Runnable caught =
                     () -> assertThatThrownBy(() -> leader.insert(1)).isInstanceOf(DuplicateKeyException.class);
 
-            assertThatThrownBy(() -> leader.store(1, caught)).hasMessageContaining("could not be locked or written");
+            assertThatThrownBy(() -> leader.store(1, caught)).hasMessageContaining("an earlier statement failed");
 
             assertThat(leader.storedState()).isEmpty();
             assertThat(roundTrips(10, number -> leader.store(number, () -> {}))).containsOnly(4);
