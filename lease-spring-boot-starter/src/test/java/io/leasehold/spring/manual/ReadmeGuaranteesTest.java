@@ -26,7 +26,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** The README's guarantees in their order, for both of its examples: the listener on files, and the job on H2. */
+/**
+ * The README's guarantees in their order, and then the rules for failing and hanging work. Each runs on both examples:
+ * the listener on files, and the job on H2.
+ */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
 class ReadmeGuaranteesTest {
