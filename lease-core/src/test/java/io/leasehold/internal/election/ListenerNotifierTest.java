@@ -323,8 +323,11 @@ class ListenerNotifierTest {
         Term first = term(1, Runnable::run);
         begin(first, Runnable::run);
         first.end(SurrenderReason.SUPERSEDED);
-        Term second = term(2, Runnable::run);
+        Term second = term(2, deferred::add);
+        begin(second, deferred::add);
+        assertThat(deferred).as("the pending call of onAcquired").hasSize(1);
         second.drain(SurrenderReason.CLOSED);
+        runDeferred();
         assertThat(throwing.calls).containsExactly("acquired 1", "surrendered 1 SUPERSEDED");
         assertThat(listeners.haveStopped()).isFalse();
     }
