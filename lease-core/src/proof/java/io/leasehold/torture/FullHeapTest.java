@@ -62,7 +62,7 @@ class FullHeapTest {
     }
 
     @Test
-    void aLeaderWhoseHeapWasFullHearsThatItsTermIsOverAndLeadsAgain() throws Exception {
+    void exactlyOneProcessLeadsAndWorksAfterTheLeadersHeapWasFull() throws Exception {
         int takeovers = 0;
         ProgramCode code = new ProgramCode(directory.resolve("code"));
         try (Contender first = Contender.start(code, directory);
