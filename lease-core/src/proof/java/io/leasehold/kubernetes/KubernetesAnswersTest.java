@@ -46,9 +46,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,33 +56,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests to the API server, and the handling of each response. */
 @Tag("servers")
-class KubernetesAnswersTest {
+class KubernetesAnswersTest extends MockApiServerFixture {
     private static final Duration SHORT = Duration.ofMillis(500);
-    private static MockApiServer api;
 
-    private final String name = MockApiServer.newName();
     private ConditionalLeaseStore store;
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
 
     @BeforeEach
     void open() {
         store = api.lease(name);
         api.forgetRequests();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.faultsOver();
-        api.closeStores();
     }
 
     private static Predicate<Request> method(String method) {

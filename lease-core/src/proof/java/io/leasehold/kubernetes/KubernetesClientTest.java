@@ -22,9 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,27 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The settings that the stores' client copies from the application's client, and those that it overrides. */
 @Tag("servers")
-class KubernetesClientTest {
-    private static MockApiServer api;
-
-    private final String name = MockApiServer.newName();
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.faultsOver();
-        api.closeStores();
-    }
-
+class KubernetesClientTest extends MockApiServerFixture {
     private static Config config() {
         return new ConfigBuilder(api.client().getConfiguration())
                 .withAutoConfigure(false)

@@ -14,9 +14,6 @@ import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import org.assertj.core.api.InstanceOfAssertFactories;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,27 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The startup check finds missing permissions. */
 @Tag("servers")
-class KubernetesPermissionsTest {
-    private static MockApiServer api;
-
-    private final String name = MockApiServer.newName();
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.faultsOver();
-        api.closeStores();
-    }
-
+class KubernetesPermissionsTest extends MockApiServerFixture {
     private static boolean isReview(Request request) {
         return request.path().endsWith("/selfsubjectaccessreviews");
     }

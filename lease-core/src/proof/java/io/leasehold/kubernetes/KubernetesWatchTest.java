@@ -27,39 +27,17 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Notices of a changed Lease, and hand-overs with and without them. */
 @Tag("servers")
-class KubernetesWatchTest {
-    private static MockApiServer api;
-
-    private final String name = MockApiServer.newName();
+class KubernetesWatchTest extends MockApiServerFixture {
     private final AtomicInteger notices = new AtomicInteger();
 
     @RegisterExtension
     final SteppedLeases time = new SteppedLeases();
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.faultsOver();
-        api.closeStores();
-    }
 
     private static boolean watches(Request request) {
         return request.path().contains("watch=");

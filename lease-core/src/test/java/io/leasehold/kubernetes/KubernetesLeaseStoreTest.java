@@ -17,34 +17,13 @@ import io.leasehold.store.WriteOutcome;
 import java.io.Closeable;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
-class KubernetesLeaseStoreTest {
-    private static MockApiServer api;
-
-    private final String name = MockApiServer.newName();
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.closeStores();
-    }
-
+class KubernetesLeaseStoreTest extends MockApiServerFixture {
     @Nested
     class Contract extends LeaseStoreContract {
         @Override

@@ -5,33 +5,11 @@ import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreContract;
 import io.leasehold.state.StateStoreRaceContract;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
 @Tag("slow")
-class KubernetesStateStoreTest {
-    private static MockApiServer api;
-
-    private final String name = MockApiServer.newName();
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.closeStores();
-    }
-
+class KubernetesStateStoreTest extends MockApiServerFixture {
     @Nested
     class Contract extends StateStoreContract {
         @Override

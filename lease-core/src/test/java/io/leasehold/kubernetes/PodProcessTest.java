@@ -13,9 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,12 +22,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a pod's status proves about the end of a process, and what only looks like it. */
 @Tag("slow")
-class PodProcessTest {
+class PodProcessTest extends MockApiServerFixture {
     private static final String UID = "a45f46f0-20be-45ab-ace6-b77e8e2f062c";
     private static final String RUNNING = "{\"running\":{\"startedAt\":\"2030-01-01T00:00:00Z\"}}";
     private static final String ALONE = "{\"containers\":[]}";
-
-    private static MockApiServer api;
 
     @TempDir
     Path root;
@@ -39,16 +34,6 @@ class PodProcessTest {
     private PodProcess standby;
     private String process;
     private String line;
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
 
     @BeforeEach
     void beginInAPod() throws Exception {
@@ -62,12 +47,6 @@ class PodProcessTest {
         process = leader.process();
         awaitStartupChecks(1);
         line = Files.readString(root.resolve("dev/termination-log")).strip();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.faultsOver();
-        api.closeStores();
     }
 
     /** Each new process reads its pod in the background. That request must not reach a later test. */
