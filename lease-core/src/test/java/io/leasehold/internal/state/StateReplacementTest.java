@@ -165,6 +165,22 @@ class StateReplacementTest {
         }
     }
 
+    @Test
+    void aTransactionOnAnotherDatabaseCannotCommitAfterAReplacement() throws Exception {
+        ManualClock clock = new ManualClock();
+        Term term = new Term(SETTINGS, "a", 1, clock.now(), clock, () -> {});
+        StateSession session = MemoryStores.state().open(1, "a", "orders");
+        FencedState state = FencedStates.of(term, session, new LeaseCounters(), Runnable::run, epoch -> {});
+        Future<?> replacement = begin(() -> state.replace(IMPORTED));
+        term.whenSurrendering().get();
+        assertThat(state.prepareRelease()).isFalse();
+        replacement.get();
+
+        assertThatThrownBy(() -> state.checkCommit(Map.of("last", "101"), Set.of()))
+                .isInstanceOf(NotHolderException.class)
+                .hasMessageContaining("was replaced");
+    }
+
     private Future<?> replaceWhileWorking() {
         return whileWorking(() -> lease.replaceState(IMPORTED));
     }
