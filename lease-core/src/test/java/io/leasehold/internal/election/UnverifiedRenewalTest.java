@@ -175,6 +175,17 @@ public class UnverifiedRenewalTest {
     }
 
     @Test
+    void rule3AFailedReadIsRepeatedBeforeARelease() {
+        files.inject(OWN_READ, Fault.FAILS);
+        leader.election.stepDown();
+        leader.pass(PAUSE.minusMillis(1));
+        assertThat(files.calls()).allMatch(ANY_READ).filteredOn(OWN_READ).hasSize(1);
+        files.heal();
+        leader.pass(Duration.ofMillis(1));
+        assertThat(observer.ended).containsExactly("DRAIN 1 RELEASED");
+    }
+
+    @Test
     void rule3AVerifyReadThatFailsPastTheTtlEndsTheTerm() {
         files.inject(OWN_READ, Fault.FAILS);
         leader.pass(RENEW);

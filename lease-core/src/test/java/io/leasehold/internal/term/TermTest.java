@@ -56,6 +56,15 @@ class TermTest {
     }
 
     @Test
+    void anUncontestedTermHasTimeToDrainAfterAPause() {
+        Term uncontested = new Term(lease.settings(), "host-1", 7, clock.now(), clock, () -> true, () -> {});
+        clock.advance(TTL.multipliedBy(2));
+        assertThat(uncontested.drain(SurrenderReason.CLOSED)).isTrue();
+        assertThat(uncontested.isHeld()).isTrue();
+        assertThat(uncontested.remaining()).isEqualTo(VALID);
+    }
+
+    @Test
     void isHeldStaysFalseWhenTheClocksGoBack() {
         clock.advance(TTL);
         assertThat(lease.isHeld()).isFalse();
