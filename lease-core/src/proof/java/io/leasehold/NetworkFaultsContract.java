@@ -155,7 +155,7 @@ public abstract class NetworkFaultsContract extends NetworkTermsContract {
     }
 
     @Test
-    void aReleaseThatArrivesLateReleasesNobodyElsesLease() throws Exception {
+    void aLateReleaseDoesNotReleaseTheSuccessorsLease() throws Exception {
         LeaseRecord record = write(proxied.leases(), claim("a", 1));
         LeaseSnapshot own = proxied.leases().read();
         assertThat(delayed(() -> proxied.leases().replace(own, released(record))))

@@ -187,7 +187,7 @@ public abstract class NetworkTermsContract extends TermEndsContract {
     }
 
     @Test
-    void aReleaseThatTheWatchSaysNothingOfIsSeenAtTheNextLook() {
+    void aReleaseWhoseNotificationIsLostIsFoundByTheNextPoll() {
         LeaderLease holder = start(direct);
         LeaderLease standby = start(proxied);
         assertThat(holder.isHeld()).isTrue();
@@ -199,7 +199,7 @@ public abstract class NetworkTermsContract extends TermEndsContract {
     }
 
     @Test
-    void whoRenewsNoMoreIsSucceededAfterItsTtlThoughTheWatchSaysNothingAndNobodyIsCalledThat() throws Exception {
+    void anUnknownLeaderIsReplacedATtlAfterItsLastRenewalEvenWithoutNotifications() throws Exception {
         LeaseRecord record =
                 write(direct.leases(), new LeaseRecord("no-pod-of-now", "1", 1, 0, TTL, Instant.now(), false));
         LeaderLease standby = start(proxied);

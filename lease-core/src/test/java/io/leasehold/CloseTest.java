@@ -140,7 +140,7 @@ class CloseTest {
     }
 
     @Test
-    void closingAStandbyTellsNoListener() {
+    void closingAStandbyNotifiesNoListener() {
         LeaderLease leader = leading(LONG);
         CallRecorder idle = new CallRecorder();
         LeaderLease standby = contender(memory, LONG, idle);
@@ -280,7 +280,7 @@ class CloseTest {
     }
 
     @Test
-    void aListenerThatHungWhenItAcquiredIsToldOfTheSurrenderAlsoAfterTheClose() {
+    void aListenerThatHungInOnAcquiredIsNotifiedOfTheSurrenderEvenAfterTheClose() {
         LeaderLease lease = contender(store, TTL, recorder);
         try (Gate gate = new Gate()) {
             recorder.onAcquired = gate::pass;

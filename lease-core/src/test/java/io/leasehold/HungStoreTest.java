@@ -98,7 +98,7 @@ class HungStoreTest {
     }
 
     @Test
-    void whileARenewHangsTheWorkIsToldAtTheDrainPointWithItsTimeLeft() throws LeaseStoreException {
+    void whileARenewalHangsListenersAreNotifiedAtTheDrainPointWithTheLeaseStillHeld() throws LeaseStoreException {
         AtomicReference<Lease> term = new AtomicReference<>();
         AtomicReference<Boolean> heldWhenTold = new AtomicReference<>();
         try (LeaderLease lease = contender(TTL.dividedBy(2), null);
@@ -144,7 +144,7 @@ class HungStoreTest {
     }
 
     @Test
-    void aStoreThatHangsAtItsFirstLookHoldsUpNoStart() {
+    void aHangingFirstReadDoesNotBlockTheStart() {
         try (Gate gate = new Gate();
                 LeaderLease lease = contender(Duration.ZERO, null)) {
             store.beforeRead = gate::pass;

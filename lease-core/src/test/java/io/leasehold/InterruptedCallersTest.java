@@ -102,7 +102,7 @@ class InterruptedCallersTest {
     }
 
     @Test
-    void aListenerThatInterruptsItsOwnThreadHarmsNobodyElsesWork() {
+    void aListenerThatInterruptsItsOwnThreadDoesNotAffectCommitsOrLaterTerms() {
         recorder.onAcquired = () -> Thread.currentThread().interrupt();
         recorder.onSurrendered = () -> Thread.currentThread().interrupt();
         for (int term = 1; term <= 5; term++) {

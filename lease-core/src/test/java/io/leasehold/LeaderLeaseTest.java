@@ -241,7 +241,7 @@ class LeaderLeaseTest {
     }
 
     @Test
-    void aListenerThatStepsDownIsToldAndAnotherLeads() {
+    void aListenerThatStepsDownIsNotifiedAndAnotherInstanceLeads() {
         LeaseStore store = MemoryStores.lease();
         try (LeaderLease a = inMemory("a", store, LONG);
                 LeaderLease b = new LeaderLease(LeaseSettings.builder("orders").build(), store, null)) {

@@ -85,7 +85,7 @@ class UserLockTest {
     }
 
     @Test
-    void aListenerThatWaitsForItsCallersLockWhenItStopsHoldsUpNobodyAndTheDeadlineCounts() throws LeaseStoreException {
+    void aStoppingListenerThatWaitsForItsCallersLockBlocksNeitherCallsNorTheDeadline() throws LeaseStoreException {
         recorder.onSurrendered = this::takeTheLock;
         lead();
         lock.lock();

@@ -62,7 +62,7 @@ class ContentsFuzzTest {
     }
 
     @Test
-    void anEpochsFileIsWhatItSaysOrNamedInAWarningAndItsEpochCounts() throws Exception {
+    void aTermFileIsReadExactlyOrNamedInAWarningAndItsEpochCounts() throws Exception {
         TestDirectory directory = new TestDirectory(temporary.resolve("lease"));
         FileLeaseStore store = directory.leaseStore();
         store.initialize();
@@ -87,7 +87,7 @@ class ContentsFuzzTest {
     }
 
     @Test
-    void aSegmentIsWhatItSaysOrNamedAndRefusedAndNoOlderOneIsUsed() throws Exception {
+    void aSegmentIsReadExactlyOrRefusedByNameWithoutFallingBackToAnOlderOne() throws Exception {
         TestDirectory directory = new TestDirectory(temporary.resolve("state"));
         FileStateStore store = directory.stateStore();
         store.open(3, "old", "id").write(Map.of("orders", "3"));
@@ -115,7 +115,7 @@ class ContentsFuzzTest {
     }
 
     @Test
-    void aMarkerIsWhatItSaysOrNamedAndRefused() throws Exception {
+    void aMarkerIsReadExactlyOrRefusedWithItsPath() throws Exception {
         TestDirectory directory = new TestDirectory(temporary.resolve("lease"));
         FileLeaseStore store = directory.leaseStore();
         store.initialize();

@@ -75,7 +75,7 @@ class RealMountsTest {
     }
 
     @Test
-    void whereChmodHasWorkedNoFileIsPublishedWithoutIt() throws Exception {
+    void aClaimPublishesNoFileIfChmodStopsWorking() throws Exception {
         try (FaultyMount mount = mount()) {
             LeaseStore lease = open(mount);
             mount.fail("no-chmod");

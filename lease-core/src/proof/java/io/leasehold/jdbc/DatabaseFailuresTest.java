@@ -91,7 +91,7 @@ class DatabaseFailuresTest {
 
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8"})
-    void aDatabaseThatTakesNoWritesIsToldApartFromALeaseThatAnotherHolds(TestDatabase database) throws Exception {
+    void aClaimOnAReadOnlyDatabaseFailsWithAnExplanation(TestDatabase database) throws Exception {
         String readOnly = database == TestDatabase.POSTGRESQL
                 ? "set default_transaction_read_only = on"
                 : "set session transaction read only";
@@ -152,7 +152,7 @@ class DatabaseFailuresTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"42P01", "42703", "42501"})
-    void whatEndsTheStartDoesNotSayThatNoRestartIsNeeded(String state) {
+    void anErrorThatFailsTheStartDoesNotMentionARestart(String state) {
         assertThatThrownBy(() -> Remedies.forStates("lease_state")
                         .requireSuitable(new SQLException("refused", state), "the state"))
                 .isInstanceOf(LeaseConfigurationException.class)
@@ -306,7 +306,7 @@ class DatabaseFailuresTest {
 
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "H2_MEMORY"})
-    void noTimeZoneChangesWhatIsReadOrWritten(TestDatabase database) throws Exception {
+    void aRecordReadsBackEqualInAnotherTimeZone(TestDatabase database) throws Exception {
         TimeZone before = TimeZone.getDefault();
         String zone = database == TestDatabase.MARIADB || database == TestDatabase.MYSQL_8
                 ? "set time_zone = '-09:00'"
@@ -328,7 +328,7 @@ class DatabaseFailuresTest {
     @ParameterizedTest
     @EnumSource
     @Tag("full")
-    void anInterruptedCallCannotTellKeepsTheFlagAndHarmsNoLaterOne(TestDatabase database) throws Exception {
+    void anInterruptedCallFailsAndKeepsTheInterruptFlagAndLaterCallsWork(TestDatabase database) throws Exception {
         try (LeaseStore store = open(database)) {
             LeaseRecord claimed = write(store, claim("a", 1));
             LeaseSnapshot own = store.read();
@@ -345,7 +345,7 @@ class DatabaseFailuresTest {
 
     @ParameterizedTest
     @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL_8", "H2_MEMORY"})
-    void aStateThatDoesNotFitIsToldWithoutItsEntries(TestDatabase database) throws Exception {
+    void theErrorForAnOversizedStateOmitsItsEntries(TestDatabase database) throws Exception {
         for (String table : database.statements(ownTables.leaseTable(), ownTables.stateTable())) {
             database.execute(table.replaceAll("entries [a-z ]+ not null", "entries varchar(20) not null"));
         }

@@ -178,7 +178,7 @@ class DatabasePoolTest {
 
     @ParameterizedTest
     @CsvSource({"POSTGRESQL,1", "MARIADB,1", "H2_MEMORY,1", "POSTGRESQL,2"})
-    void aPoolOfOneConnectionIsEnoughForALeaseAndItsStateAndOfTwoWhereTheyShareNone(TestDatabase database, int size) {
+    void aLeaseAndItsStateNeedOneConnectionWithSharedStoresAndTwoOtherwise(TestDatabase database, int size) {
         assertThat(database.pool().isRunning()).as("the tables are there").isTrue();
         LeaseSettings settings = LeaseSettings.builder(name)
                 .ttl(TTL)

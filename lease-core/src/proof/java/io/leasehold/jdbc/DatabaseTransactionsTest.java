@@ -72,7 +72,7 @@ class DatabaseTransactionsTest {
 
     @ParameterizedTest
     @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
-    void whatATransactionWroteCountsFromItsCommitOn(TestDatabase database) throws Exception {
+    void aTransactionsEntriesBecomeVisibleWhenItCommits(TestDatabase database) throws Exception {
         StateStore states = states(database);
         StateSession session = states.open(1, "a", "lease");
         session.write(Map.of("orders", "1"));
@@ -120,7 +120,7 @@ class DatabaseTransactionsTest {
 
     @ParameterizedTest
     @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
-    void whetherATransactionWasCommittedIsAskedWhereNobodyKnows(TestDatabase database) throws Exception {
+    void anUnknownTransactionOutcomeIsResolvedFromTheDatabase(TestDatabase database) throws Exception {
         StateStore states = states(database);
         StateSession session = states.open(1, "a", "lease");
         for (boolean committed : new boolean[] {true, false, true}) {
@@ -144,8 +144,7 @@ class DatabaseTransactionsTest {
 
     @ParameterizedTest
     @MethodSource("io.leasehold.jdbc.TestDatabase#inThisRun")
-    void aSuccessorWaitsForATransactionThatHasLockedTheStateAndFindsWhatItWrote(TestDatabase database)
-            throws Exception {
+    void aSuccessorWaitsForATransactionThatHasLockedTheStateAndFindsItsEntries(TestDatabase database) throws Exception {
         StateStore states = states(database);
         StateSession session = states.open(1, "a", "lease");
         for (boolean onlyFenced : new boolean[] {true, false}) {

@@ -92,7 +92,7 @@ class PostgresWatchTest {
     }
 
     @Test
-    void claimsAndReleasesAreToldAndRenewsAreNot() throws Exception {
+    void aWatchIsNotifiedOfClaimsAndReleasesButNotOfRenewals() throws Exception {
         try (Closeable own = listening(holder, new AtomicInteger());
                 Closeable watch = listening(standby, notices)) {
             LeaseRecord claimed = write(holder, claim("a", 1));
@@ -105,7 +105,7 @@ class PostgresWatchTest {
     }
 
     @Test
-    void aRefusedWriteIsNotTold() throws Exception {
+    void aRefusedWriteSendsNoNotification() throws Exception {
         try (Closeable own = listening(holder, new AtomicInteger());
                 Closeable watch = listening(standby, notices)) {
             write(holder, claim("a", 5));
@@ -116,7 +116,7 @@ class PostgresWatchTest {
     }
 
     @Test
-    void anotherLeaseIsNotTold() throws Exception {
+    void aWatchIsNotNotifiedOfAnotherLeasesClaim() throws Exception {
         LeaseStore other =
                 new JdbcStores(TestDatabase.POSTGRESQL.pool(), TestDatabase.PATIENT).lease(TestDatabase.newName());
         try (other;
@@ -201,7 +201,7 @@ class PostgresWatchTest {
     }
 
     @Test
-    void nobodyListensWithoutNoticesOrInAnotherDatabase() throws Exception {
+    void aWatchStaysSilentIfNotificationsAreOffOrTheDatabaseIsNotPostgres() throws Exception {
         try (LeaseStore quiet = open(pool, false);
                 LeaseStore other = open(TestDatabase.H2_MEMORY.pool(), true);
                 Closeable first = quiet.watch(notices::incrementAndGet);
@@ -213,7 +213,7 @@ class PostgresWatchTest {
     }
 
     @Test
-    void eachLeaseIsToldOfItsOwnHandOversThoughAllShareAConnection() throws Exception {
+    void watchesShareOneConnectionAndAreNotifiedOnlyOfTheirOwnLease() throws Exception {
         JdbcStores stores = stores(pool, true);
         AtomicInteger others = new AtomicInteger();
         try (LeaseStore same = stores.lease(name);

@@ -77,7 +77,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     }
 
     @Test
-    void aLookIsOneRequestAndSoIsAWriteAfterIt() throws Exception {
+    void aReadAndTheFollowingWriteTakeOneRequestEach() throws Exception {
         LeaseRecord first = held(claim("a", 1));
         held(renewed(first));
         assertThat(api.requests("GET")).hasSize(2);
@@ -98,7 +98,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
 
     /** Without the uid, a real API server recreates a deleted Lease, regardless of the request's version. */
     @Test
-    void anUpdateNamesTheVersionAndTheUidOfWhatItReplaces() throws Exception {
+    void anUpdateSendsTheVersionAndUidOfTheReplacedLease() throws Exception {
         LeaseRecord first = held(claim("a", 1));
         ObjectMeta before = api.client().leases().withName(name).get().getMetadata();
         held(renewed(first));
@@ -106,7 +106,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     }
 
     @Test
-    void aCommitNamesTheVersionAndTheUidOfWhatItReplaces() {
+    void aCommitSendsTheVersionAndUidOfTheReplacedConfigMap() {
         StateSession session = api.state(name).open(1, "a", "lease-1");
         ObjectMeta before =
                 api.client().configMaps().withName(name + "-state").get().getMetadata();
@@ -125,7 +125,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     }
 
     @Test
-    void aWriteOnWhatAnotherHandleReadComparesBeforeItWrites() throws Exception {
+    void aWriteBasedOnAnotherHandlesSnapshotIsStillConditional() throws Exception {
         LeaseRecord first = held(claim("a", 1));
         LeaseSnapshot observed = store.read();
         ConditionalLeaseStore other = api.lease(name);
@@ -134,7 +134,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     }
 
     @Test
-    void aLeaseThatSomebodyLabelledCanBeRenewed() throws Exception {
+    void aRenewalKeepsALabelThatWasAddedAfterTheRead() throws Exception {
         LeaseRecord first = held(claim("a", 1));
         LeaseSnapshot own = store.read();
         api.client().leases().withName(name).edit(lease -> {
@@ -188,7 +188,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET get", "POST create", "PUT update"})
-    void aMissingPermissionNamesTheVerbTheObjectAndWhatToDo(String methodAndVerb) throws Exception {
+    void theErrorForAMissingPermissionNamesTheVerbTheObjectAndTheRemedy(String methodAndVerb) throws Exception {
         String[] parts = methodAndVerb.split(" ", -1);
         if (!parts[1].equals("create")) {
             held(claim("a", 1));
@@ -265,7 +265,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     @ParameterizedTest
     @ValueSource(ints = {400, 401, 422, 429, 500, 503, 504})
     @Timeout(60)
-    void anyOtherAnswerMeansCannotTellAndIsNotWaitedFor(int code) throws Exception {
+    void anyOtherHttpErrorFailsTheCallWithoutWaitingForRetryAfter(int code) throws Exception {
         LeaseRecord first = held(claim("a", 1));
         LeaseSnapshot own = store.read();
         Fault fault = (request, usual) ->
@@ -293,8 +293,8 @@ class KubernetesAnswersTest extends MockApiServerFixture {
         "429, , PT0S",
         "500, 7, PT0S"
     })
-    void theTimeAfterWhichAnOverloadedServerWantsToBeAskedAgainIsToldWithinBounds(
-            int code, @Nullable String header, Duration told) throws Exception {
+    void theRetryAfterOfAnOverloadedServerIsPassedOnUpToAMinute(int code, @Nullable String header, Duration told)
+            throws Exception {
         LeaseRecord first = held(claim("a", 1));
         LeaseSnapshot own = store.read();
         api.fault(request -> true, refusal(429, "9"));
@@ -420,7 +420,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     }
 
     @Test
-    void anInterruptedCallCannotTellAndKeepsTheFlagAndTheNextOneWorks() throws Exception {
+    void anInterruptedCallFailsAndKeepsTheInterruptFlagAndTheNextCallWorks() throws Exception {
         LeaseRecord first = held(claim("a", 1));
         LeaseSnapshot own = store.read();
         Thread.currentThread().interrupt();
@@ -446,7 +446,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     }
 
     @Test
-    void aServerThatStoresSomethingElseIsTold() {
+    void aWriteThatTheServerAltersFailsAndMentionsAdmissionWebhooks() {
         api.fault(
                 method("POST"),
                 (request, usual) -> usual.answer(
@@ -518,7 +518,7 @@ class KubernetesAnswersTest extends MockApiServerFixture {
     }
 
     @Test
-    void whatElseIsInTheConfigMapStays() {
+    void aCommitKeepsTheConfigMapsOtherDataAndLabels() {
         api.client()
                 .configMaps()
                 .resource(new ConfigMapBuilder()

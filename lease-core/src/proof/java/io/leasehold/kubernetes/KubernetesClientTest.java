@@ -69,7 +69,7 @@ class KubernetesClientTest extends MockApiServerFixture {
     }
 
     @Test
-    void whereNobodyNamesANamespaceNoneIsGuessed() {
+    void aMissingNamespaceIsRefusedInsteadOfGuessed() {
         Config nowhere = new ConfigBuilder(config()).withNamespace(null).build();
         try (KubernetesClient client =
                 new KubernetesClientBuilder().withConfig(nowhere).build()) {

@@ -68,7 +68,7 @@ class KubernetesPermissionsTest extends MockApiServerFixture {
     }
 
     @Test
-    void whatMayNotBeReadIsNamed() {
+    void aMissingReadPermissionIsNamed() {
         api.fault(request -> request.path().contains(name), MockApiServer.status(403, "User pod cannot do that"));
         mayNot("get", "leases", ",\"reason\":\"no role binds the account\"");
 
@@ -84,7 +84,7 @@ class KubernetesPermissionsTest extends MockApiServerFixture {
     /** The client's own watch would log each of its attempts. */
     @ParameterizedTest
     @ValueSource(strings = {"list", "watch"})
-    void aWatchThatIsNotAllowedIsNotTriedAndSaysWhatItNeeds(String verb) {
+    void aForbiddenWatchIsNotAttemptedAndNamesTheMissingPermission(String verb) {
         mayNot(verb, "leases", "");
         LeaseStore store = api.lease(name);
         api.forgetRequests();
@@ -109,7 +109,7 @@ class KubernetesPermissionsTest extends MockApiServerFixture {
     }
 
     @Test
-    void aServerThatCannotSayWhatIsAllowedIsNotTakenForOneThatRefuses() {
+    void theCheckPassesIfTheAccessReviewFails() {
         mayNot("update", "leases", ",\"evaluationError\":\"the webhook does not answer\"");
         assertThatCode(api.lease(name)::check).doesNotThrowAnyException();
         api.faultsOver();

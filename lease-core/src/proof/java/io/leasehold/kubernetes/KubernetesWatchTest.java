@@ -58,7 +58,7 @@ class KubernetesWatchTest extends MockApiServerFixture {
     }
 
     @Test
-    void everyWriteOfOthersIsToldUntilTheWatchIsClosed() throws Exception {
+    void aWatchIsNotifiedOfEveryWriteUntilItIsClosed() throws Exception {
         LeaseStore holder = api.lease(name);
         LeaseRecord record = write(holder, claim("a", 1));
         Closeable watch = api.lease(name).watch(notices::incrementAndGet);
@@ -76,7 +76,7 @@ class KubernetesWatchTest extends MockApiServerFixture {
     }
 
     @Test
-    void aLeaseThatIsCreatedLaterAndDeletedIsToldToo() throws Exception {
+    void aWatchIsNotifiedWhenTheLeaseIsCreatedOrDeleted() throws Exception {
         Closeable watch = api.lease(name).watch(notices::incrementAndGet);
         LeaseStore other = api.lease(name);
         write(other, claim("a", 1));
@@ -144,7 +144,7 @@ class KubernetesWatchTest extends MockApiServerFixture {
     }
 
     @Test
-    void aWatchWhoseBeginningTheServerForgotBeginsAnew() throws Exception {
+    void aWatchRestartsIfItsResourceVersionIsTooOld() throws Exception {
         LeaseRecord record = write(api.lease(name), claim("a", 1));
         AtomicInteger refusals = new AtomicInteger();
         Fault gone = MockApiServer.status(410, "too old resource version");
@@ -179,7 +179,7 @@ class KubernetesWatchTest extends MockApiServerFixture {
     }
 
     @Test
-    void aReleaseIsTakenOverLongBeforeTheStandbyWouldLook() throws Exception {
+    void aReleasedLeaseIsTakenOverBeforeTheStandbysNextPoll() throws Exception {
         handOver(RENEW);
     }
 

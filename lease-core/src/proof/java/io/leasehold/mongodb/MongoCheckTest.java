@@ -222,7 +222,7 @@ class MongoCheckTest {
     }
 
     @Test
-    void aClientThatIsTiedToASecondaryIsToldTheRemedy() {
+    void theErrorForADirectConnectionToASecondaryNamesTheRemedy() {
         database.failCommand("update", "alwaysOn", Map.of("errorCode", 10107));
         String uri = MongoReplicaSet.directUri(server.primaryPort()) + "&retryWrites=false&appName=" + database.name;
 

@@ -81,7 +81,7 @@ class RedisCheckTest {
     }
 
     @Test
-    void aTimeoutWhileConnectingNamesWhatToCheck() throws Exception {
+    void aConnectTimeoutSuggestsCheckingTls() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 RedisStores impatient = RedisStores.to(
                         RedisURI.create("rediss://127.0.0.1:" + silent.getLocalPort()),

@@ -90,7 +90,7 @@ class RedisConnectionsTest {
     }
 
     @Test
-    void whatWaitsOnAConnectionThatIsGivenUpFailsWithItAndLaterCallsWork() throws Exception {
+    void droppingAConnectionFailsItsPendingCallAndLaterCallsWork() throws Exception {
         assertThat(stores.lease("orders").read().epoch()).isZero();
         server.pause();
         FutureTask<?> read = new FutureTask<>(stores.lease("bills")::read);
@@ -115,7 +115,7 @@ class RedisConnectionsTest {
     }
 
     @Test
-    void aCommitSendsOnlyWhatItChanges() {
+    void aCommitSendsOnlyTheChangedEntries() {
         Map<String, String> entries = new HashMap<>();
         for (int i = 0; i < 100; i++) {
             entries.put("entry-" + i, "x".repeat(10_000));

@@ -52,7 +52,7 @@ class RedisFormatTest {
     }
 
     @Test
-    void anExpiryThatSomebodySetIsTakenOff() throws Exception {
+    void aWriteRemovesAnExpiryFromItsKey() throws Exception {
         RedisLeaseStore store = handles.lease();
         LeaseRecord record = held(store, claim("a", 1));
         redis("EXPIRE", handles.leaseKey(), "1000");
@@ -82,7 +82,7 @@ class RedisFormatTest {
     }
 
     @Test
-    void aKeyOfAnotherTypeCannotBeToldAndIsLeftAlone() {
+    void aKeyOfAnotherTypeCausesAnErrorAndIsNotOverwritten() {
         redis("SET", handles.leaseKey(), "7");
         redis("SET", handles.stateKey(), "7");
         RedisLeaseStore store = handles.lease();
@@ -97,7 +97,7 @@ class RedisFormatTest {
     }
 
     @Test
-    void anEpochThatIsNoNumberCannotBeToldAndIsLeftAlone() throws Exception {
+    void anInvalidEpochCausesAnErrorAndIsNotOverwritten() throws Exception {
         RedisLeaseStore store = handles.lease();
         held(store, claim("a", 7));
         LeaseSnapshot seen = store.read();
@@ -127,7 +127,7 @@ class RedisFormatTest {
     }
 
     @Test
-    void contentsThatAreNoUtf8AreToldApart() throws Exception {
+    void aChangeBetweenTwoInvalidUtf8RecordsIsDetected() throws Exception {
         RedisLeaseStore store = handles.lease();
         held(store, claim("a", 7));
         redis("EVAL", "redis.call('HSET', KEYS[1], 'record', '\\255')", "1", handles.leaseKey());
@@ -164,7 +164,7 @@ class RedisFormatTest {
     }
 
     @Test
-    void whatSomebodyElseChangedBesideACommitIsKeptAndEndsTheTermWithTheNextLook() {
+    void anExternalChangeToAnotherEntrySurvivesACommitAndFailsTheNextVerification() {
         RedisStateStore store = handles.state();
         StateSession session = store.open(7, "a", "lease-1");
         session.write(Map.of("bills", "4", "orders", "17"));
@@ -178,7 +178,7 @@ class RedisFormatTest {
     }
 
     @Test
-    void anEntryThatSomebodyElseAddedIsNotReplaced() {
+    void anExternallyAddedEntryIsNotOverwritten() {
         StateSession session = handles.state().open(7, "a", "lease-1");
         redis("HSET", handles.stateKey(), "entry:orders", "5");
         assertThatThrownBy(() -> session.write(Map.of("orders", "1"))).isInstanceOf(StateFenceException.class);

@@ -127,7 +127,7 @@ class RedisOutagesTest {
     }
 
     @Test
-    void whereAServerAnswersNothingEveryCallEndsInItsTime() {
+    void everyCallTimesOutIfTheServerDoesNotAnswer() {
         RedisLeaseStore connected = store(CALL);
         RedisLeaseStore unconnected = store(CALL);
         RedisStateStore state = new RedisStateStore(stores(CALL), "orders");
@@ -169,7 +169,7 @@ class RedisOutagesTest {
     }
 
     @Test
-    void aHolderWritesItsTermAgainWhereAServerForgotItForAShortTime() throws Exception {
+    void theLeaderRewritesItsTermAfterAShortOutageThatLostTheLease() throws Exception {
         StateStore state = MemoryStores.state();
         LeaderLease a = contender(state);
         time.passUntil(a::isHeld);
@@ -186,7 +186,7 @@ class RedisOutagesTest {
     }
 
     @Test
-    void aTermThatEndedIsNeverWrittenAgainWhereAServerForgotItForLong() throws Exception {
+    void aNewEpochBeginsAfterALongOutageThatLostTheLease() throws Exception {
         StateStore state = MemoryStores.state();
         LeaderLease a = contender(state);
         time.passUntil(a::isHeld);
@@ -202,7 +202,7 @@ class RedisOutagesTest {
     }
 
     @Test
-    void afterAFlushTheHolderGoesOnAndOnesThatRememberWait() throws Exception {
+    void afterAFlushOfTheLeaseTheLeaderKeepsItsTermAndTheStandbysWait() throws Exception {
         StateStore state = MemoryStores.state();
         LeaderLease a = contender(state);
         time.passUntil(a::isHeld);
@@ -217,7 +217,7 @@ class RedisOutagesTest {
     }
 
     @Test
-    void afterAFlushOfLeaseAndStateOneWhoRemembersNothingIsRefusedOrSucceedsWithinATtl() throws Exception {
+    void exactlyOneInstanceLeadsATtlAfterAFlushOfLeaseAndState() throws Exception {
         LeaderLease a = contender(new RedisStateStore(stores(PATIENT), "orders"));
         time.passUntil(a::isHeld);
         a.state().commit("orders", "17");
@@ -228,7 +228,7 @@ class RedisOutagesTest {
     }
 
     @Test
-    void aFailoverThatLosesATermGivesItsEpochToNobodyElse() throws Exception {
+    void anEpochThatIsLostInAFailoverIsNotReused() throws Exception {
         StateStore state = MemoryStores.state();
         try (RedisServer replica = new RedisServer()) {
             replica.start("--replicaof", "127.0.0.1 " + server.port());
@@ -284,7 +284,7 @@ class RedisOutagesTest {
     }
 
     @Test
-    void aWatchIsToldOfEveryWriteAndOfEachNewConnection() throws Exception {
+    void aWatchIsNotifiedOfEveryWriteAndOfEachNewConnection() throws Exception {
         RedisLeaseStore watched = store(PATIENT);
         RedisLeaseStore writing = store(PATIENT);
         AtomicInteger notices = new AtomicInteger();

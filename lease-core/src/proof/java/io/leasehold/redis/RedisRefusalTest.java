@@ -210,7 +210,7 @@ class RedisRefusalTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"hmget", "eval", "evalsha", "hget", "hset", "persist", "keys"})
-    void whatAUserLacksIsKnownBeforeAnybodyReliesOnIt(String lacking) throws Exception {
+    void theCheckFindsAMissingPermissionWithoutWriting(String lacking) throws Exception {
         assertThat(uncheckedBy(lacking))
                 .isInstanceOf(LeaseConfigurationException.class)
                 .hasMessageContaining("NOPERM");
@@ -287,7 +287,7 @@ class RedisRefusalTest {
         "ERR Error running script (call to f_1): @user_script:1: -READONLY You can't write, READONLY",
         "ERR The user executing the script can't run this command or subcommand script: 1, NOPERM"
     })
-    void aRefusalIsKnownByItsWord(String message, RedisRefusal refusal) {
+    void aRefusalIsRecognizedByItsErrorCode(String message, RedisRefusal refusal) {
         assertThat(RedisRefusal.in(message)).contains(refusal);
         assertThat(RedisRefusal.in("ERR unknown command")).isEmpty();
     }

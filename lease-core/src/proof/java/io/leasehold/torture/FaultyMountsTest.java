@@ -114,7 +114,7 @@ class FaultyMountsTest {
     }
 
     @Test
-    void aRenewThatLandsThreeTtlsLateHarmsNobody() throws Exception {
+    void aRenewalThatLandsThreeTtlsLateBreaksNoGuarantee() throws Exception {
         try (TwoHosts hosts = new TwoHosts(directory, false);
                 Scenario scenario = new Scenario("rename-of-a-renew-late", Timing.ofMillis(600))) {
             hosts.start(scenario.replicas());

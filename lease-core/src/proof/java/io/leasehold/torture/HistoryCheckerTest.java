@@ -77,7 +77,7 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void anEpochThatWasWonTwiceIsFoundWhereNobodyWorkedInIt() {
+    void anEpochThatWasWonTwiceIsFoundEvenIfNoWorkRanInIt() {
         a.at(10, 11, HistoryEvent.CLAIMED, 3, 0, "ACQUIRED");
         b.at(90, 91, HistoryEvent.CLAIMED, 3, 0, "LOST");
         assertThat(broken(a, b)).isEmpty();
@@ -104,7 +104,7 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void aSurrenderOfATermThatWasNotToldOfIsFound() {
+    void aSurrenderWithoutAnAcquisitionIsFound() {
         a.surrendered(20, 1).stopped(21, 1);
         assertThat(broken(a)).containsExactly(Rule.PAIRED_CALLS);
     }
@@ -163,7 +163,7 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void aStateThatNobodyWroteIsFound() {
+    void aStateThatWasNeverWrittenIsFound() {
         a.acquired(10, 1, new Progress(0, 1));
         assertThat(broken(a)).contains(Rule.WHOLE_STATES);
     }
@@ -206,7 +206,7 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void anEventThatNobodyHandledIsFound() {
+    void aSkippedEventIsFound() {
         a.acquired(10, 1).handled(11, 12, 1, 1).handled(13, 14, 1, 3).acknowledged(15, 16, 1, 3);
         assertThat(broken(a)).containsExactly(Rule.NOTHING_SKIPPED);
     }

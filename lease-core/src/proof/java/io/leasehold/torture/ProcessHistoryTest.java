@@ -28,7 +28,7 @@ class ProcessHistoryTest {
     }
 
     @Test
-    void whatWasWrittenIsRead() throws IOException {
+    void aWrittenLineIsReadBack() throws IOException {
         assertThat(ProcessHistory.read("a", file).lines()).containsExactly(LINE);
     }
 

@@ -69,7 +69,7 @@ class ClaimFaultsTest {
     }
 
     @Test
-    void whereLinksFailAnExclusiveCreateHasWon() throws Exception {
+    void aClaimFallsBackToAnExclusiveCreateIfAllLinksFail() throws Exception {
         files.inject(Operation.LINK, Fault.FAILS);
         assertThat(store.replace(observed, own)).isEqualTo(WriteOutcome.CONFIRMED);
         assertThat(directory.leaseStore().read().record()).isEqualTo(own);
@@ -77,7 +77,7 @@ class ClaimFaultsTest {
     }
 
     @Test
-    void whereThereAreNoLinksAnExclusiveCreateHasWon() throws Exception {
+    void aClaimFallsBackToAnExclusiveCreateIfLinksAreUnsupported() throws Exception {
         files.beforeEach(calls(Operation.LINK), () -> {
             throw new UnsupportedOperationException("no links");
         });
@@ -86,7 +86,7 @@ class ClaimFaultsTest {
     }
 
     @Test
-    void whereLinksArePossibleOneThatFailsIsNotReplacedByACreate() throws Exception {
+    void aFailedLinkDoesNotFallBackToACreateIfOtherLinksWork() throws Exception {
         files.inject(calls(Operation.LINK, "term-2.json"), Fault.FAILS);
         assertThatThrownBy(() -> store.replace(observed, own)).isInstanceOf(LeaseStoreException.class);
         assertThat(files.trace()).doesNotContain("CREATE term-2.json");
@@ -94,7 +94,7 @@ class ClaimFaultsTest {
     }
 
     @Test
-    void whereLinksFailOnlyACleanCreateHasWon() throws Exception {
+    void aClaimWithoutLinksFailsIfTheOutcomeOfItsCreateIsUnknown() throws Exception {
         files.inject(Operation.LINK, Fault.FAILS);
         files.inject(calls(Operation.CREATE, "term-2.json"), Fault.LOSES_ITS_ANSWER);
         assertThatThrownBy(() -> store.replace(observed, own)).isInstanceOf(LeaseStoreException.class);
@@ -102,7 +102,7 @@ class ClaimFaultsTest {
     }
 
     @Test
-    void whereLinksFailTheFasterCreateHasWon() throws Exception {
+    void aClaimWithoutLinksLosesToAnEarlierCreate() throws Exception {
         files.inject(Operation.LINK, Fault.FAILS);
         files.before(
                 calls(Operation.CREATE, "term-2.json"),

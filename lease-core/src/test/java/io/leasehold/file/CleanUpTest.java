@@ -71,7 +71,7 @@ class CleanUpTest {
     }
 
     @Test
-    void whatCannotBeUnderstoodStays() throws Exception {
+    void invalidAndUnrelatedFilesAreNotDeleted() throws Exception {
         lease.write("term-1.json", "not json");
         lease.write("term-2.json", "");
         lease.write("term-007.json", "");

@@ -153,7 +153,7 @@ class DirectoryMarkerTest {
     }
 
     @Test
-    void aStateInAnotherDirectoryWithoutAMarkerIsRefusedByWhoeverKnewIt() throws Exception {
+    void aStoreThatHasOpenedTheStateRefusesAReplacementDirectoryWithoutAMarker() throws Exception {
         FileStateStore store = state.stateStore();
         store.open(1, "a", "id").write(Map.of("orders", "17"));
         Files.move(state.path, state.path.resolveSibling("away"));
@@ -169,7 +169,7 @@ class DirectoryMarkerTest {
     }
 
     @Test
-    void aStateWhoseDirectoryIsGoneIsRefusedByWhoeverKnewIt() throws Exception {
+    void aStoreThatHasOpenedTheStateFailsIfItsDirectoryIsDeleted() throws Exception {
         FileStateStore store = state.stateStore();
         store.open(1, "a", "id").write(Map.of("orders", "17"));
         for (String name : state.names()) {

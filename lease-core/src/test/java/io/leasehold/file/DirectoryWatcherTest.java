@@ -40,7 +40,7 @@ class DirectoryWatcherTest {
     }
 
     @Test
-    void aClaimAndARenewByAnotherProcessAreTold() throws Exception {
+    void aWatchIsNotifiedOfAClaimAndARenewalByAnotherProcess() throws Exception {
         FileLeaseStore other = directory.leaseStore();
         try (Closeable watch = store.watch(notices::incrementAndGet)) {
             other.replace(other.read(), claim("b", 1));
@@ -64,7 +64,7 @@ class DirectoryWatcherTest {
     }
 
     @Test
-    void otherFilesAreNotTold() throws Exception {
+    void aWatchIgnoresOtherFiles() throws Exception {
         try (Closeable watch = store.watch(notices::incrementAndGet)) {
             directory.write("notes.txt", "");
             directory.write(".7.tmp", "");
@@ -129,6 +129,6 @@ class DirectoryWatcherTest {
     void aWatchCanBeginAgainAfterTheLastOneEnded() throws Exception {
         store.watch(() -> {}).close();
         await().until(() -> !threadExists());
-        aClaimAndARenewByAnotherProcessAreTold();
+        aWatchIsNotifiedOfAClaimAndARenewalByAnotherProcess();
     }
 }

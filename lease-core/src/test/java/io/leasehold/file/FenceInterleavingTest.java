@@ -150,7 +150,7 @@ class FenceInterleavingTest {
     }
 
     @Test
-    void anOpenOvertakenBeforeItsLastLookIsRefused() {
+    void anOpenThatIsOvertakenBeforeItsFinalCheckIsRefused() {
         FaultyFiles files = TestDirectory.files();
         files.after(calls(Operation.MOVE), () -> directory.stateStore().open(3, "b", "id"));
         assertThatThrownBy(() -> directory.stateStore(files).open(2, "a", "id"))
@@ -169,7 +169,7 @@ class FenceInterleavingTest {
     }
 
     @Test
-    void aSnapshotThatNeverFindsWhatItListedCannotTell() throws Exception {
+    void aSnapshotFailsIfTheListedSegmentKeepsDisappearing() throws Exception {
         FaultyFiles files = TestDirectory.files();
         String segment = directory.read("term-1.json");
         files.beforeEach(calls(Operation.LIST), () -> directory.write("term-1.json", segment));

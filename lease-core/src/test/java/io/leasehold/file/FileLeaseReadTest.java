@@ -42,7 +42,7 @@ class FileLeaseReadTest {
     }
 
     @Test
-    void whereThereIsNoDirectoryThereIsNoIdAndNoEpoch() throws Exception {
+    void aMissingDirectoryReadsAsAnEmptyLeaseWithoutAnId() throws Exception {
         assertThat(new TestDirectory(temporary.resolve("none")).leaseStore().read())
                 .isEqualTo(LeaseSnapshot.empty(null));
     }
@@ -78,7 +78,7 @@ class FileLeaseReadTest {
                 "term-8.json\n",
                 ".8.b5c5e6f0-0000-0000-0000-000000000000.tmp"
             })
-    void aNameThatIsAlmostAnEpochIsNone(String name) throws Exception {
+    void aFileWithAMalformedEpochNameIsIgnored(String name) throws Exception {
         hold(claim("a", 7));
         directory.write(name, Json.write(claim("b", 8)));
         assertThat(store.read().record()).isEqualTo(claim("a", 7));
@@ -109,7 +109,7 @@ class FileLeaseReadTest {
     }
 
     @Test
-    void aLeaseWhoseHighestFileIsGoneMeanwhileCannotBeTold() throws Exception {
+    void aReadFailsIfTheHighestFileDisappearsAfterTheListing() throws Exception {
         hold(claim("a", 1));
         files.before(calls(Operation.READ, "term-1.json"), () -> directory.delete("term-1.json"));
         assertThatThrownBy(store::read)

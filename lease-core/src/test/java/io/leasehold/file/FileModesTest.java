@@ -76,7 +76,7 @@ class FileModesTest {
     @ParameterizedTest
     @ValueSource(strings = {"000", "077"})
     @Tag("slow")
-    void theGroupTooWhereItIsAskedFor(String umask) throws Exception {
+    void groupAccessSetsTheGroupsPermissionsRegardlessOfTheUmask(String umask) throws Exception {
         assertThat(use(umask, true)).isEqualTo(allOf(GROUP_DIRECTORY, GROUP_FILE));
     }
 

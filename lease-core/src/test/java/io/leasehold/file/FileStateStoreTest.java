@@ -67,7 +67,7 @@ class FileStateStoreTest {
         }
 
         @Test
-        void thereAreNoneWithoutAMembersDirectoryOrIfNothingMayBeCreated() throws Exception {
+        void partitionsGetNoStoreWithoutAMembersDirectoryOrIfCreationIsOff() throws Exception {
             assertThat(open().partition(0)).isEmpty();
             assertThat(firstMember(new FileStores.Options(false, false)).partition(0))
                     .isEmpty();

@@ -134,7 +134,7 @@ class LeaseContentsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "\"process\":null,", "\"process\":4711,", "\"process\":[\"host\"],"})
-    void aTermWhoseProcessIsNotNamedIsATermAllTheSame(String process) throws Exception {
+    void aRecordWithAMissingOrInvalidProcessIsStillRead(String process) throws Exception {
         assertThat(recordOf("{" + process + RECORD.substring(1)).process()).isEmpty();
     }
 
@@ -175,7 +175,7 @@ class LeaseContentsTest {
 
     @ParameterizedTest
     @MethodSource({"otherShapes", "otherValues", "otherEpochs"})
-    void whatIsNoRecordKeepsItsEpochAndCanBeTakenOver(String contents) throws Exception {
+    void anInvalidRecordKeepsItsEpochAndCanBeTakenOver(String contents) throws Exception {
         assertNoRecord(contents.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -242,7 +242,7 @@ class LeaseContentsTest {
     }
 
     @Test
-    void whereTheHighestFileNamesNoTtlTheLongestBelowCounts() throws Exception {
+    void theLongestOlderTtlAppliesIfTheHighestFileNamesNone() throws Exception {
         directory.write("term-3.json", with("epoch", "3").replace("PT30S", "PT10M"));
         directory.write("term-4.json", with("epoch", "4").replace("PT30S", "PT5S"));
         directory.write("term-5.json", "not json");

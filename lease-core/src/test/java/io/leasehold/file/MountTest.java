@@ -56,7 +56,7 @@ class MountTest {
                 "50 29 8:2 / /mnt/shared rw - fuseblk /dev/sda2 rw",
                 "no mount",
             })
-    void nothingIsSaidAgainstOthers(String mount) {
+    void noFlawIsReportedForOtherMounts(String mount) {
         assertThat(flaw(ROOT, mount)).isNull();
     }
 

@@ -43,7 +43,7 @@ class OperationOrderTest {
     }
 
     @Test
-    void aClaimIsLinkedAndSyncedBeforeTheListingAndThePredecessorAreLookedAt() throws Exception {
+    void aClaimIsLinkedAndSyncedBeforeTheListingAndThePredecessorAreRead() throws Exception {
         FileLeaseStore store = lease.leaseStore(files);
         store.initialize();
         store.replace(store.read(), claim("a", 1));
@@ -62,7 +62,7 @@ class OperationOrderTest {
     }
 
     @Test
-    void aRenewIsRenamedBeforeTheListingIsLookedAt() throws Exception {
+    void aRenewalIsRenamedBeforeTheFinalListing() throws Exception {
         FileLeaseStore store = lease.leaseStore(files);
         store.initialize();
         store.replace(store.read(), claim("a", 1));
@@ -105,7 +105,7 @@ class OperationOrderTest {
     }
 
     @Test
-    void aCommitIsWrittenAndSyncedBeforeTheListingIsLookedAt() throws Exception {
+    void aCommitIsWrittenAndSyncedBeforeTheDirectoryIsListed() throws Exception {
         StateSession session = state.stateStore(files).open(1, "a", "id");
         files.forgetCalls();
         session.write(Map.of("orders", "17"));

@@ -103,7 +103,7 @@ class SpecialFilesTest {
     }
 
     @Test
-    void aFileThatGoesOnBeyondWhatIsReadOfItIsNotUnderstood() throws Exception {
+    void aFileLongerThanTheReadLimitIsInvalid() throws Exception {
         String whole = lease.read("term-1.json");
         lease.write("term-1.json", whole + " ".repeat(100_000) + "}");
         assertThat(lease.leaseStore().read().record()).isNull();

@@ -220,7 +220,7 @@ class StateFaultsTest {
     }
 
     @Test
-    void aRepeatedOpenKeepsWhatItsFirstOneCommitted() {
+    void aRepeatedOpenKeepsTheCommitsOfTheFirstSession() {
         FileStateStore store = directory.stateStore(files);
         store.open(2, "a", "id").write(Map.of("v", "2"));
         assertThat(store.open(2, "a", "id").entries()).isEqualTo(Map.of("v", "2"));

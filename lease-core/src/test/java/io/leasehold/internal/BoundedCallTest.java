@@ -88,7 +88,7 @@ class BoundedCallTest {
 
     /** Runs more concurrent calls than there can be idle workers, so that new threads start. */
     @Test
-    void whatACallerHasInItsThreadIsNotHandedOn() throws Exception {
+    void aWorkerDoesNotInheritTheCallersThreadLocals() throws Exception {
         InheritableThreadLocal<String> tenant = new InheritableThreadLocal<>();
         tenant.set("a");
         ClassLoader loader = Thread.currentThread().getContextClassLoader();

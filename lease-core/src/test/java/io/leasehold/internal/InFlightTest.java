@@ -45,7 +45,7 @@ public class InFlightTest {
     }
 
     @Test
-    public void closingWaitsForWhatIsInsideAndLetsNothingElseIn() throws InterruptedException {
+    public void closingWaitsForRunningWorkAndRefusesNewWork() throws InterruptedException {
         assertThat(work.tryBegin()).isTrue();
         Thread closing = new Thread(work::close);
         closing.start();

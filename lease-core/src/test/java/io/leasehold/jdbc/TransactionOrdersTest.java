@@ -165,7 +165,7 @@ class TransactionOrdersTest {
 
     @ParameterizedTest
     @EnumSource
-    void rowsAndEntriesAreThereTogetherWhateverComesFirst(Ending ending) throws SQLException {
+    void rowsAndEntriesCommitTogetherInEveryOrderOfSteps(Ending ending) throws SQLException {
         List<List<Step>> orders = new ArrayList<>();
         orders(new ArrayList<>(), false, orders);
         assertThat(orders).hasSizeGreaterThan(100);

@@ -84,12 +84,12 @@ class LeaseObjectsTest {
 
     @ParameterizedTest
     @MethodSource("ours")
-    void whatWeWroteIsRead(LeaseRecord record) {
+    void aWrittenRecordReadsBackEqual(LeaseRecord record) {
         assertThat(record(LeaseObjects.write(empty(), record))).isEqualTo(record);
     }
 
     @Test
-    void theSpecShowsWhoHoldsTheLeaseAndSinceWhen() {
+    void theSpecShowsTheHolderTheEpochAndTheTimes() {
         Lease claimed = LeaseObjects.write(empty(), claim("a", 7));
         Lease renewed = LeaseObjects.write(claimed, renewed(claim("a", 7)));
         LeaseSpec spec = renewed.getSpec();
@@ -113,7 +113,7 @@ class LeaseObjectsTest {
     }
 
     @Test
-    void aReleasedLeaseNamesNobodyAndIsStillOurs() {
+    void aReleasedLeaseHasNoHolderIdentityButKeepsItsRecord() {
         Lease lease = LeaseObjects.write(LeaseObjects.write(empty(), OURS), released(OURS));
         assertThat(lease.getSpec().getHolderIdentity())
                 .as("the official Java client takes an empty name for a holder")
@@ -123,7 +123,7 @@ class LeaseObjectsTest {
     }
 
     @Test
-    void whatOthersPutThereStays() {
+    void aWriteKeepsForeignMetadataAndSpecFields() {
         Lease lease = new LeaseBuilder(foreign("other", 3, 15))
                 .editMetadata()
                 .addToLabels("team", "shop")
@@ -198,7 +198,7 @@ class LeaseObjectsTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "HOLDER")
-    void aHolderOfAnotherElectionIsNeverFreeWhateverIsMissing(Field field) {
+    void aLeaseHeldByAnotherElectionIsNotFreeIfAFieldIsMissing(Field field) {
         Lease lease = foreign("pod-1_3f2a", 4, 15);
         field.clear(lease.getSpec());
         LeaseObjects.Reading reading = LeaseObjects.read(lease);
@@ -213,7 +213,7 @@ class LeaseObjectsTest {
 
     @ParameterizedTest
     @EnumSource
-    void oursIsNeverFreeWhateverIsMissingAndKeepsItsEpoch(Field field) {
+    void aLeaseHeldByLeaseholdKeepsItsEpochAndIsNotFreeIfAFieldIsMissing(Field field) {
         Lease lease = LeaseObjects.write(empty(), OURS);
         field.clear(lease.getSpec());
         LeaseObjects.Reading reading = LeaseObjects.read(lease);
@@ -226,7 +226,7 @@ class LeaseObjectsTest {
     }
 
     @Test
-    void whatAnotherElectionWroteOverOursIsTheirs() {
+    void anotherElectionsSpecOverridesAStaleAnnotation() {
         Lease ours = LeaseObjects.write(empty(), released(OURS));
         Lease theirs = rewritten(ours, foreign("pod-1_3f2a", 6, 15).getSpec());
         assertThat(theirs.getMetadata().getAnnotations()).containsKey(LeaseObjects.ANNOTATION);
@@ -240,7 +240,7 @@ class LeaseObjectsTest {
     /** The official Java client leaves nothing but the number and the duration. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void whatAnotherElectionReleasedAfterUsIsFreeWhateverWeHadWritten(boolean weReleased) {
+    void aLeaseReleasedByAnotherElectionIsFreeDespiteAStaleAnnotation(boolean weReleased) {
         Lease ours = LeaseObjects.write(empty(), weReleased ? released(OURS) : OURS);
         LeaseSpec left = new LeaseSpecBuilder()
                 .withLeaseTransitions(6)
@@ -251,7 +251,7 @@ class LeaseObjectsTest {
     }
 
     @Test
-    void anElectionThatCountsAnewNeverLowersTheEpoch() {
+    void anElectionThatResetsTheTransitionCountDoesNotLowerTheEpoch() {
         Lease theirs = rewritten(
                 LeaseObjects.write(empty(), OURS), foreign("pod-1_3f2a", 0, 15).getSpec());
         assertThat(LeaseObjects.read(theirs).epoch()).isEqualTo(5);
@@ -267,7 +267,7 @@ class LeaseObjectsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "null", "[]", "{\"holder\":\"a\"}", "not json"})
-    void anAnnotationThatCannotBeUnderstoodIsNeitherOursNorTheirs(String text) {
+    void anInvalidAnnotationYieldsNoRecordButKeepsTheEpochAndTtl(String text) {
         Lease lease = LeaseObjects.write(empty(), OURS);
         lease.getMetadata().getAnnotations().put(LeaseObjects.ANNOTATION, text);
         assertThat(LeaseObjects.read(lease)).isEqualTo(new LeaseObjects.Reading(5, null, Duration.ofSeconds(30)));
@@ -275,7 +275,7 @@ class LeaseObjectsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "-1", "2147483648", "9223372036854775807", "9223372036854775808", "5.0", "\"5\""})
-    void anAnnotationCannotRaiseTheEpochBeyondWhatALeaseCanHold(String epoch) {
+    void anInvalidEpochInTheAnnotationDoesNotChangeTheLeasesEpoch(String epoch) {
         Lease lease = LeaseObjects.write(empty(), OURS);
         lease.getMetadata()
                 .getAnnotations()

@@ -18,7 +18,7 @@ class MockApiServerTest {
     private static final int WATCHES = 100;
 
     @Test
-    void watchesThatEndWhileTheyAreToldSomethingHoldUpNoRequest() throws Exception {
+    void closingAWatchDuringANotificationBlocksNoRequest() throws Exception {
         try (MockApiServer api = new MockApiServer()) {
             Lease lease = api.client()
                     .leases()

@@ -151,7 +151,7 @@ class PodProcessTest extends MockApiServerFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"hostPID", "shareProcessNamespace"})
-    void whereProcessesAreSharedOneMayOutliveItsContainer(String shared) throws Exception {
+    void aTerminatedContainerProvesNoCrashIfThePidNamespaceIsShared(String shared) throws Exception {
         report(UID, "{\"containers\":[],\"" + shared + "\":true}", terminated(line, "Error", 137), "{}");
         assertThat(hasEnded()).isFalse();
     }
@@ -237,7 +237,7 @@ class PodProcessTest extends MockApiServerFixture {
     }
 
     @Test
-    void aPodThatIsNotCalledLikeItsHostIsToldOfAtTheStart() throws Exception {
+    void aHostNameThatDoesNotIdentifyThePodCausesAWarningAtTheStart() throws Exception {
         try (LogCapture log = new LogCapture(PodProcess.class)) {
             report("another", ALONE, RUNNING, "{}");
             standby.process();

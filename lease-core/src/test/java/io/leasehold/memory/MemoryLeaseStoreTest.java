@@ -41,7 +41,7 @@ class MemoryLeaseStoreTest {
     }
 
     @Test
-    void everyWriteIsToldToWhoeverWatches() throws Exception {
+    void aWatchIsNotifiedOfWritesUntilItIsClosed() throws Exception {
         AtomicInteger notices = new AtomicInteger();
         try (Closeable watch = store.watch(notices::incrementAndGet)) {
             store.replace(store.read(), claim("a", 1));

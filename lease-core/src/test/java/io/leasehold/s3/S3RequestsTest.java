@@ -110,7 +110,7 @@ class S3RequestsTest {
     @ParameterizedTest
     @ValueSource(strings = {"default", "strategy", "policy"})
     @SuppressWarnings("deprecation")
-    void theSdkRepeatsNoRequestWhateverTheClientsSettingsAre(String retries) throws Exception {
+    void theSdkRetriesNoRequestRegardlessOfTheClientsSettings(String retries) throws Exception {
         S3ClientBuilder builder = server.clientBuilder().overrideConfiguration(settings -> {
             if (retries.equals("strategy")) {
                 settings.retryStrategy(strategy -> strategy.maxAttempts(5));

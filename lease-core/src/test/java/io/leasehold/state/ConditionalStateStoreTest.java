@@ -73,7 +73,7 @@ class ConditionalStateStoreTest {
     }
 
     @Test
-    void aStateThatSomebodyElseChangedIsKeptAndFencesItsLeader() {
+    void anExternallyChangedStateIsKeptAndFencesItsLeader() {
         StateSession session = store.open(5, "a", "lease");
         StateVersion version = session.version();
         current = new StateRecord("lease", "a", 5, version.sequence(), Map.of("orders", "16"));
@@ -88,7 +88,7 @@ class ConditionalStateStoreTest {
     }
 
     @Test
-    void whereEveryWriteIsRefusedItCannotBeTold() {
+    void anOpenFailsWithAStoreErrorIfEveryWriteIsRefused() {
         commitBetween(Integer.MAX_VALUE);
         assertThatThrownBy(() -> store.open(2, "new", "lease"))
                 .isExactlyInstanceOf(StateStoreException.class)

@@ -344,7 +344,7 @@ class LeaderLifecycleTest {
     }
 
     @Test
-    void whatFollowsTheLeaseStartsWithTheClassLoaderOfItsContext() throws IOException {
+    void aContainerStartsWithTheClassLoaderOfItsContext() throws IOException {
         AtomicReference<@Nullable ClassLoader> seen = new AtomicReference<>();
         container.onStart(() -> seen.set(Thread.currentThread().getContextClassLoader()));
         ClassLoader before = Thread.currentThread().getContextClassLoader();
@@ -357,7 +357,7 @@ class LeaderLifecycleTest {
     }
 
     @Test
-    void twoOfOneNameDoNotKeepAStandbyFromStoppingWhatRuns() {
+    void duplicateContainerNamesDoNotKeepAStandbyFromStoppingARunningContainer() {
         other.start();
         await().until(other::isHeld);
         try (Replica replica = Replica.start(store, container)) {
@@ -378,7 +378,7 @@ class LeaderLifecycleTest {
     }
 
     @Test
-    void aListenerOfTheEventThatHangsIsToldOfWhenTheStepDownTimeoutHasPassed(CapturedOutput output) {
+    void aHangingLeadershipLostListenerIsReportedAfterTheStepDownTimeout(CapturedOutput output) {
         CountDownLatch hang = new CountDownLatch(1);
         try (Replica replica = Replica.start(
                 store,

@@ -34,7 +34,7 @@ class LeaseFuzzTest {
     }
 
     @Test
-    void aLeaseThatIsBeingRenewedIsNeverTakenOverWhateverItsFilesHold() {
+    void aLeaseThatIsBeingRenewedIsNotTakenOverEvenIfItsFilesAreGarbled() {
         Fuzz.run("contents beside a live holder", 10, seed -> {
             FuzzedElection election = election("renewed", seed);
             election.begin();
@@ -49,7 +49,7 @@ class LeaseFuzzTest {
     }
 
     @Test
-    void namesThatAreNoEpochsAreNeverTakenForOnes() {
+    void filesWithMalformedEpochNamesDoNotEndTheTerm() {
         Fuzz.run("names that are almost epochs", 10, seed -> {
             FuzzedElection election = election("names", seed);
             election.begin();
@@ -64,7 +64,7 @@ class LeaseFuzzTest {
     }
 
     @Test
-    void whatCannotBeReadIsNamedAndNobodyLeadsUntilItCan() {
+    void anUnreadableTermFileIsNamedAndNoInstanceLeadsUntilItIsRemoved() {
         Fuzz.run("epochs that are no files", 20, seed -> {
             FuzzedElection election = election("obstacle", seed);
             election.begin();

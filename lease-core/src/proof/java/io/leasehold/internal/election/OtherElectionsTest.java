@@ -143,7 +143,7 @@ class OtherElectionsTest {
     }
 
     @Test
-    void aLeaseThatWeReleasedNamesNobodyAndAnotherElectionMayTakeIt() {
+    void aReleasedLeaseHasNoHolderAndAnotherElectionMayTakeIt() {
         Contender ours = contender("a", null);
         ours.settle();
         ours.election.close();
@@ -161,7 +161,7 @@ class OtherElectionsTest {
     }
 
     @Test
-    void aHolderWhomAnotherElectionSucceededSurrendersAndWritesNothing() {
+    void aLeaderReplacedByAnotherElectionStepsDownWithoutAWrite() {
         Contender ours = contender("a", null);
         ours.settle();
         edit(spec -> {
@@ -178,7 +178,7 @@ class OtherElectionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"holder", "duration", "transitions", "renewed", "all", "spec"})
-    void whateverSomebodyClearsNobodyElseLeadsAtOnceAndTheHolderWritesItAnew(String what) {
+    void clearedSpecFieldsCauseNoTakeoverAndTheLeaderRewritesTheLease(String what) {
         StateStore state = MemoryStores.state();
         Contender holder = contender("a", state);
         holder.settle();
@@ -197,7 +197,7 @@ class OtherElectionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"duration", "transitions", "renewed", "all", "spec"})
-    void whateverSomebodyClearsAfterTheHolderDiedItIsSucceededAfterATtlWithAHigherEpoch(String what) {
+    void aDeadLeadersLeaseWithClearedFieldsIsTakenOverAfterATtlWithAHigherEpoch(String what) {
         StateStore state = MemoryStores.state();
         contender("a", state).settle();
         edit(spec -> cleared(spec, what));

@@ -44,7 +44,7 @@ public final class PartitionHunt implements Hunt {
                     "PendingAssignmentsTest, " + (adds ? "add" : "settle"),
                     () -> new PendingAssignmentsTest().addingAndSettlingWaitForEarlierCommitsAndBlockNoLaterOne(adds));
         }
-        trials.put("InFlightTest", () -> new InFlightTest().closingWaitsForWhatIsInsideAndLetsNothingElseIn());
+        trials.put("InFlightTest", () -> new InFlightTest().closingWaitsForRunningWorkAndRefusesNewWork());
         for (Beginning beginning : Beginning.values()) {
             trials.put(beginning + ", one disturbance", () -> new HistorySearch(beginning, 3, 1).all());
         }

@@ -107,7 +107,7 @@ public class TermLincheckTest {
     }
 
     @Test
-    void aTermSeenByManyThreadsIsOneThatMovesOnlyForward() {
+    void concurrentOperationsOnATermAreLinearizable() {
         new ModelCheckingOptions()
                 .threads(3)
                 .actorsPerThread(3)

@@ -84,7 +84,7 @@ class CrashMonitorTest {
     }
 
     @Test
-    void aQuestionThatHangsHoldsUpNoLook() {
+    void aHangingCrashCheckDoesNotBlockTheStandbysPolls() {
         ended.add("leader");
         Queue<Runnable> hanging = new ArrayDeque<>();
         assertRunsOut(standbyOfALeaderThatRenewedOnce(hanging::add));
@@ -132,7 +132,7 @@ class CrashMonitorTest {
     }
 
     @Test
-    void nobodyIsAskedAboutALeaseThatNobodyHolds() {
+    void noCrashCheckRunsForAReleasedLease() {
         leader.settle();
         leader.election.stepDown();
         leader.pass(RENEW);

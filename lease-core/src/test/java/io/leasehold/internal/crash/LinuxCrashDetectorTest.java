@@ -110,7 +110,7 @@ class LinuxCrashDetectorTest {
     }
 
     @Test
-    void aProcessThatIsListedButCannotBeLookedAtMayBeAlive() throws Exception {
+    void aListedButUnreadableProcessDoesNotCountAsEnded() throws Exception {
         seeAliveAndRemove(LEADER);
         Files.createDirectory(proc.resolve("7"));
         assertThat(hasEnded(LEADER)).isFalse();
@@ -130,7 +130,7 @@ class LinuxCrashDetectorTest {
     }
 
     @Test
-    void whereProcessesAreHiddenNothingIsCertain() throws Exception {
+    void detectionFailsIfProcIsMountedWithHidepid() throws Exception {
         seeAliveAndRemove(LEADER);
         write("self/mountinfo", "22 28 0:21 / /proc rw,relatime - proc proc rw,hidepid=invisible\n");
         assertThatThrownBy(() -> hasEnded(LEADER)).isInstanceOf(IOException.class);
@@ -165,7 +165,7 @@ class LinuxCrashDetectorTest {
 
     @Test
     @EnabledOnOs(value = OS.LINUX, disabledReason = "Needs Linux's /proc")
-    void aRealProcessThatNobodyReapsHasEnded() throws Exception {
+    void aRealZombieProcessCountsAsEnded() throws Exception {
         Process parent = new ProcessBuilder("sh", "-c", "sleep 100 & echo $!; exec sleep 100").start();
         try (BufferedReader output = parent.inputReader()) {
             long pid = Long.parseLong(output.readLine());

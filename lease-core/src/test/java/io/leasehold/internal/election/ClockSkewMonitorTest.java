@@ -42,21 +42,21 @@ class ClockSkewMonitorTest {
     }
 
     @Test
-    void clocksThatAreAlmostTooFarApartAreToldOnce() {
+    void aClockSkewNearTheLimitCausesOneWarning() {
         leadersClock.advanceWall(Duration.ofSeconds(35));
         renew(6);
         assertThat(log.warnings()).singleElement().asString().contains(" s. Synchronize the clocks");
     }
 
     @Test
-    void aClockThatIsAheadOfTheLeadersIsToldToo() {
+    void aClockAheadOfTheLeadersAlsoCausesAWarning() {
         clock.advanceWall(Duration.ofSeconds(45));
         renew(6);
         assertThat(log.warnings()).hasSize(1);
     }
 
     @Test
-    void clocksThatDifferLessAreNotWorthAWord() {
+    void aSmallClockSkewCausesNoWarning() {
         leadersClock.advanceWall(Duration.ofSeconds(24));
         renew(6);
         assertThat(log.warnings()).isEmpty();

@@ -366,7 +366,7 @@ class DrainTest {
     }
 
     @Test
-    void aTermThatEndsBeforeItsListenersWereToldIsNotTold() {
+    void aTermThatEndsBeforeItsListenersAreNotifiedIsReleasedWithoutCallingThem() {
         holder.election.stepDown();
         deliver();
         holder.settle();
@@ -419,7 +419,7 @@ class DrainTest {
     }
 
     @Test
-    void aCloseDuringAClaimReleasesWhatWasClaimedAndTellsNobody() {
+    void aCloseDuringAClaimReleasesTheLeaseAndNotifiesNoListener() {
         holder.election.close();
         deliver();
         holder.settle();
@@ -433,7 +433,7 @@ class DrainTest {
     }
 
     @Test
-    void theDeadlineIsLookedAtJustBeforeARelease() {
+    void theDeadlineIsCheckedJustBeforeARelease() {
         int released = 0;
         for (int read = 1; read <= 12; read++) {
             holder.election.stepDown();

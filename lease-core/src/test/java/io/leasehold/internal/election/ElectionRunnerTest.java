@@ -113,7 +113,7 @@ class ElectionRunnerTest {
     }
 
     @Test
-    void whatChangesWhileAWatchBeginsIsNoticed() throws Exception {
+    void aReleaseWhileTheWatchIsStartingIsNoticed() throws Exception {
         LeaseRecord others = new LeaseRecord("other", "claim", 1, 0, LONG, Instant.MAX, false);
         memory.replace(memory.read(), others);
         AtomicInteger reads = new AtomicInteger();

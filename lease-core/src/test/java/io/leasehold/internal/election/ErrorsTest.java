@@ -175,7 +175,7 @@ class ErrorsTest {
     @ParameterizedTest
     @EnumSource
     @Tag("slow")
-    void aCallThatRunsOutOfMemoryIsMadeUpFor(Place place) {
+    void theElectionRecoversFromAnOutOfMemoryErrorInAnyCall(Place place) {
         int call = 0;
         for (boolean more = true; more; ) {
             leases = MemoryStores.lease();

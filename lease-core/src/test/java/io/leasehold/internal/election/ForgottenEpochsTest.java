@@ -92,7 +92,7 @@ class ForgottenEpochsTest {
     }
 
     @Test
-    void aTermThatCameAndWasLostBetweenALookAndTheFloorIsAChange() {
+    void aStandbyWaitsATtlIfATermIsClaimedAndDeletedBetweenItsReadsOfLeaseAndState() {
         directory.deleteEpochs();
         Contender leader = contender("leader");
         StandbyState state = new StandbyState(() -> {
@@ -110,7 +110,7 @@ class ForgottenEpochsTest {
     }
 
     @Test
-    void aBackupThatLooksLikeWhatWasSeenBeforeALaterTermIsAChange() {
+    void aStandbyWaitsAnotherTtlIfARestoredBackupHidesALaterTerm() {
         contender("crashed").settle();
         String eighth = directory.read(8);
         Contender leader = contender("leader");
@@ -291,7 +291,7 @@ class ForgottenEpochsTest {
     }
 
     @Test
-    void aCorruptSegmentIsNamedAndNobodyClaimsUntilItIsRepaired() throws IOException {
+    void aCorruptSegmentIsNamedAndNoInstanceClaimsUntilItIsRepaired() throws IOException {
         Path segment = parent.resolve("state/term-7.json");
         String contents = Files.readString(segment);
         Files.writeString(segment, "{");
@@ -328,7 +328,7 @@ class ForgottenEpochsTest {
     }
 
     @Test
-    void aStateThatIsRepairedUnderItsLeaderEndsTheTermAndIsWhatTheNextBeginsWith() throws IOException {
+    void repairingTheStateEndsTheTermAndTheNextTermBeginsWithTheRepairedState() throws IOException {
         Contender leader = contender("leader");
         leader.settle();
         Path segment = parent.resolve("state/term-8.json");
@@ -422,7 +422,7 @@ class ForgottenEpochsTest {
     }
 
     @Test
-    void aLossThatIsConfirmedInTheLeaseBeginsWithWhatIsThere() throws IOException {
+    void aTermBeginsOnceTheLossOfTheStateIsAcceptedInTheLease() throws IOException {
         Files.delete(parent.resolve("state/term-7.json"));
         Contender fresh = contender("fresh");
         fresh.pass(TTL);

@@ -70,7 +70,7 @@ class HandOverTest {
     }
 
     @Test
-    void ofAPredecessorThatWasNeverSeenToLiveNothingIsSaid() {
+    void noHandOverIsCountedIfThePredecessorWasNeverSeenRenewing() {
         first.settle();
         standby.pass(TTL);
         deliver();

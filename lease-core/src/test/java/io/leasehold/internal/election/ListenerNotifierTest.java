@@ -135,7 +135,7 @@ class ListenerNotifierTest {
     }
 
     @Test
-    void fiftyTermsAreToldToSlowListenersInStrictPairsOneCallAtATime() {
+    void slowListenersAreNotifiedOfFiftyTermsInStrictPairsOneCallAtATime() {
         List<Slow> slow = List.of(new Slow(), new Slow(), new Slow());
         slow.forEach(listeners::add);
         List<String> expected = new ArrayList<>();
@@ -156,7 +156,7 @@ class ListenerNotifierTest {
     }
 
     @Test
-    void aListenerThatIsBehindIsToldOfNoTermThatIsOver() {
+    void aLaggingListenerIsNotNotifiedOfTermsThatHaveAlreadyEnded() {
         Slow slow = new Slow();
         listeners.add(slow);
         for (long epoch = 1; epoch <= 50; epoch++) {
@@ -237,7 +237,7 @@ class ListenerNotifierTest {
     }
 
     @Test
-    void aListenerThatHangsKeepsNoOtherFromBeingToldAndThisProcessFromContending() throws LeaseStoreException {
+    void aHangingListenerBlocksTheNextClaimButNotOtherListeners() throws LeaseStoreException {
         CallRecorder hanging = listen();
         CallRecorder other = listen();
         try (Gate gate = new Gate()) {
@@ -270,7 +270,7 @@ class ListenerNotifierTest {
     }
 
     @Test
-    void aTermThatEndsBeforeAListenerCouldBeToldIsNotTold() {
+    void aListenerIsNotCalledForATermThatEndsBeforeItsNotification() {
         CallRecorder recorder = listen();
         for (SurrenderReason reason : List.of(SurrenderReason.SUPERSEDED, SurrenderReason.STEPPED_DOWN)) {
             Term lease = term(1, deferred::add);
@@ -285,7 +285,7 @@ class ListenerNotifierTest {
     }
 
     @Test
-    void aTermWhoseDeadlineHasPassedUnnoticedIsNotToldEither() {
+    void aListenerIsNotCalledForATermWhoseDeadlineHasPassedUnnoticed() {
         CallRecorder recorder = listen();
         Term lease = term(1, deferred::add);
         begin(lease, deferred::add);
@@ -315,7 +315,7 @@ class ListenerNotifierTest {
     }
 
     @Test
-    void aListenerIsNeverToldOfTheEndOfATermThatItWasNotToldOf() {
+    void aListenerNeverGetsOnSurrenderedWithoutOnAcquired() {
         CallRecorder throwing = listen();
         throwing.onSurrendered = () -> {
             throw new IllegalStateException("a thread does not stop");

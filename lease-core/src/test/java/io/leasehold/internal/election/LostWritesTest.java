@@ -50,7 +50,7 @@ class LostWritesTest {
 
     /** The work that was committed with the last checkpoint is lost, too. */
     @Test
-    void aStateThatWentBackIsWhatTheNextTermsBeginWith() throws Exception {
+    void aRevertedStateEndsTheTermAndLaterTermsBeginWithIt() throws Exception {
         ConditionalStateStore states = records.states();
         StateRecord older = Objects.requireNonNull(StateWrites.read(states));
         leader.lease().state().commit("orders", "17");
@@ -107,7 +107,7 @@ class LostWritesTest {
     }
 
     @Test
-    void whoSeesANewLeaderGoOnAfterSuchALossAcceptsItsState() {
+    void aStandbyAcceptsANewLeadersStateAfterLeaseAndStateWereLost() {
         assertThat(records.deleteLease() && records.deleteState()).isTrue();
         Contender next = contender("next");
         next.settle();

@@ -80,7 +80,7 @@ class StandbyTest {
     }
 
     @Test
-    void whoeverLetsOthersGoFirstClaimsARenewIntervalLater() {
+    void aStandbyThatLetsOthersGoFirstClaimsARenewIntervalLater() {
         standby.memory.letOthersGoFirst(true);
         directory.write(4, 1, "PT10S", wall(TTL), false);
         standby.settle();
@@ -88,7 +88,7 @@ class StandbyTest {
     }
 
     @Test
-    void whoeverLetsOthersGoFirstLeavesThemAReleasedLeaseForARenewInterval() {
+    void aStandbyThatLetsOthersGoFirstWaitsARenewIntervalAfterARelease() {
         standby.memory.letOthersGoFirst(true);
         directory.write(4, 2, "PT10S", wall(TTL), true);
         standby.settle();
@@ -109,7 +109,7 @@ class StandbyTest {
     }
 
     @Test
-    void whoeverSteppedDownForOthersTakesPartAgainAtOnce() {
+    void aLeaderThatSteppedDownForOthersCanClaimAgainAtOnce() {
         standby.settle();
         standby.memory.letOthersGoFirst(true);
         standby.election.stepDown();
@@ -159,7 +159,7 @@ class StandbyTest {
     }
 
     @Test
-    void aFailedReadNeitherClaimsNorForgetsWhatWasSeen() {
+    void aFailedReadCausesNoClaimAndDoesNotRestartTheWait() {
         directory.write(4, 1, "PT10S", wall(TTL), false);
         standby.settle();
         standby.store.readsFail = true;
@@ -218,7 +218,7 @@ class StandbyTest {
     }
 
     @Test
-    void onlyTheFirstLookOfAProcessTrustsTheWallClock() {
+    void onlyTheFirstReadOfAProcessTrustsTheWallClock() {
         directory.write(4, 1, "PT10S", wall(TTL), false);
         standby.settle();
         directory.write(4, 2, "PT10S", wall(Duration.ofHours(-1)), false);
@@ -270,7 +270,7 @@ class StandbyTest {
     }
 
     @Test
-    void emptinessAfterSomethingWasSeenIsAChangeThatLastsATtl() {
+    void aStandbyWaitsATtlAfterAKnownLeaseIsDeleted() {
         directory.write(4, 1, "PT10S", wall(TTL), false);
         standby.pass(SECOND);
         directory.deleteEpochs();
@@ -337,7 +337,7 @@ class StandbyTest {
     }
 
     @Test
-    void aStoreThatAsksForPatienceIsNotAskedBefore() {
+    void theBackOffRespectsTheStoresRetryAfter() {
         LeaseMemory memory = new LeaseMemory(TTL);
         memory.storeFailed(new LeaseStoreException("too many requests", null, Duration.ofSeconds(5)));
         assertThat(memory.backOffNs(1, 2)).isEqualTo(Duration.ofSeconds(5).toNanos());
@@ -383,7 +383,7 @@ class StandbyTest {
     }
 
     @Test
-    void aProcessThatWasToldToRestLeadsOnlyWhenTheTimeIsOver() {
+    void aRestingInstanceLeadsOnlyAfterItsRestHasEnded() {
         Duration rest = TTL.multipliedBy(5);
         standby.settle();
         rest(rest);
@@ -402,7 +402,7 @@ class StandbyTest {
     }
 
     @Test
-    void aRestEndsWhenTheProcessIsToldSo() {
+    void aRestOfZeroEndsTheCurrentRest() {
         rest(TTL.multipliedBy(5));
         standby.pass(TTL.multipliedBy(2));
         assertThat(standby.isHeld()).isFalse();

@@ -111,7 +111,7 @@ class WatchedStateTest {
     }
 
     @Test
-    void aFailedCommitIsToldUntilOneIsAcknowledgedOrTheTermEnds() throws Exception {
+    void theStatusShowsAFailedCommitUntilACommitSucceedsOrTheTermEnds() throws Exception {
         standby.pass(TTL.multipliedBy(3));
         LeaderState led = standby.lease().state();
         Path marker = state.resolve("marker.json");

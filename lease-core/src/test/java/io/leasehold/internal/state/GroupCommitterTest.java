@@ -267,7 +267,7 @@ class GroupCommitterTest {
     }
 
     @Test
-    void afterTheDeadlineEverythingIsRefusedAlsoWhenNobodyLooked() {
+    void aCommitAfterTheDeadlineIsRefusedEvenIfTheExpiryWasNotNoticedYet() {
         clock.advance(VALID);
         assertThatThrownBy(() -> state.commit("a", "1")).isInstanceOf(NotHolderException.class);
         assertThat(session.writes).isEmpty();
@@ -281,7 +281,7 @@ class GroupCommitterTest {
     }
 
     @Test
-    void aFencedCommitIsToldWithBothEpochs() {
+    void aFencedCommitReportsTheSuccessorsEpochAndEndsTheTerm() {
         failWrites(new StateFenceException("memory", 5, 6));
         assertThatThrownBy(() -> state.commit("a", "1"))
                 .isInstanceOfSatisfying(StateFenceException.class, e -> {

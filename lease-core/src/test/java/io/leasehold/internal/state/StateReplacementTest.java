@@ -49,7 +49,7 @@ class StateReplacementTest {
     }
 
     @Test
-    void theNextTermBeginsWithTheReplacementWhateverTheStoppingWorkCommits() throws Exception {
+    void theNextTermBeginsWithTheReplacementEvenIfTheStoppingWorkCommits() throws Exception {
         Future<?> replacement = replaceWhileWorking();
         lease.state().commit(Map.of("last", "101", "more", "x"));
         workStopped.complete(null);
@@ -85,7 +85,7 @@ class StateReplacementTest {
     }
 
     @Test
-    void settingACheckpointKeepsWhatTheStoppingWorkCommitsToOthers() throws Exception {
+    void settingACheckpointKeepsTheStoppingWorksCommitsToOtherKeys() throws Exception {
         Future<?> set = whileWorking(
                 () -> assertThat(lease.setCheckpoints(1, IMPORTED, Map.of())).isEqualTo(Map.of("last", "101")));
         lease.state().commit(Map.of("last", "101", "more", "x"));

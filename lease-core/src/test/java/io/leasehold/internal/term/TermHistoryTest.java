@@ -40,7 +40,7 @@ class TermHistoryTest {
     }
 
     @Test
-    void everybodySeesWhoLeads() {
+    void theLeaderAndTheStandbyBothSeeTheCurrentTerm() {
         Instant begun = now();
         first.settle();
         second.settle();
@@ -138,7 +138,7 @@ class TermHistoryTest {
                 "1\tfir\0st\t2026-01-01T00:00:00Z\t\t",
                 "1\tfir\ud83dst\t2026-01-01T00:00:00Z\t\t"
             })
-    void aDamagedHistoryKeepsNobodyFromLeadingAndBeginsAnew(String damaged) throws Exception {
+    void aDamagedHistoryIsDiscardedAndDoesNotPreventAClaim(String damaged) throws Exception {
         first.settle();
         first.election.close();
         first.settle();
@@ -156,7 +156,7 @@ class TermHistoryTest {
     }
 
     @Test
-    void aHistoryOfEndlessNamesBeginsAnew() {
+    void aHistoryWithAnOverlongHolderNameIsDiscarded() {
         String line = "1\t" + "a".repeat(20_000) + "\t2026-01-01T00:00:00Z\t\t";
         assertThat(TermHistory.read(line)).isEmpty();
     }

@@ -125,7 +125,7 @@ class TermRaceTest {
     }
 
     @Test
-    void ofTwoThatEndATermAtOnceTheFirstTellsWhy() {
+    void theFirstReasonWinsIfTwoCallsEndATermAtOnce() {
         InterruptingClock clock = new InterruptingClock();
         List<SurrenderReason> told = new ArrayList<>();
         Term lease = term(clock, told);
@@ -175,7 +175,7 @@ class TermRaceTest {
     }
 
     @Test
-    void theSurrenderIsToldOnceHoweverManyThreadsFindTheDeadlinePassed() throws Exception {
+    void theSurrenderIsReportedOnceEvenIfSeveralThreadsNoticeTheDeadline() throws Exception {
         Consumer<Round> look = Round::look;
         Consumer<Round> pass = round -> round.clock.advance(VALID);
         race(ROUNDS, List.of(pass, look, look, look, look), round -> {

@@ -98,7 +98,7 @@ class TermTest {
     }
 
     @Test
-    void whoeverFindsTheDeadlinePassedEndsTheTermForEveryone() {
+    void theFirstCheckAfterTheDeadlineEndsTheTerm() {
         clock.advance(TTL);
         assertThat(told).isEmpty();
         assertThat(lease.isHeld()).isFalse();
@@ -111,7 +111,7 @@ class TermTest {
     }
 
     @Test
-    void aConfirmationAfterTheDeadlineIsRefusedAlsoWhenNobodyLooked() {
+    void aConfirmationAfterTheDeadlineIsRefusedEvenIfTheExpiryWasNotNoticedYet() {
         Moment begun = clock.now();
         clock.advance(VALID);
         assertThat(lease.confirm(begun)).isFalse();
@@ -144,7 +144,7 @@ class TermTest {
     }
 
     @Test
-    void aDrainedTermEndsWithItsFirstReasonAndIsToldOnce() {
+    void aDrainedTermKeepsItsFirstReasonAndReportsItOnce() {
         assertThat(lease.drain(SurrenderReason.CLOSED)).isTrue();
         assertThat(lease.isHeld()).isTrue();
         assertThat(lease.isSurrendering()).isTrue();

@@ -209,7 +209,7 @@ class LeaseKubernetesAutoConfigurationTest {
     }
 
     @Test
-    void withoutTheLibraryTheStartSaysWhatIsMissing() {
+    void theStartFailsAndNamesTheMissingClientLibrary() {
         runner.withClassLoader(new FilteredClassLoader("io.fabric8.kubernetes.client"))
                 .run(context -> assertThat(context)
                         .getFailure()
@@ -239,7 +239,7 @@ class LeaseKubernetesAutoConfigurationTest {
     }
 
     @Test
-    void whereNobodyNamesANamespaceThePropertyIsNamed() {
+    void theErrorForAMissingNamespaceNamesTheProperty() {
         Config nowhere = new ConfigBuilder(Config.empty())
                 .withAutoConfigure(false)
                 .withMasterUrl(NO_SERVER)
@@ -255,7 +255,7 @@ class LeaseKubernetesAutoConfigurationTest {
     }
 
     @Test
-    void withoutAClientOfItsOwnTheApplicationIsWhereTheLibraryFindsIt() {
+    void theStoreIsCreatedWithoutAClientBean() {
         String before = System.setProperty("kubernetes.master", NO_SERVER);
         try {
             runner.withPropertyValues("lease.kubernetes.namespace=shop")

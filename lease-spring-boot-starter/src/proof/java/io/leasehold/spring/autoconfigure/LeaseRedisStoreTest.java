@@ -257,7 +257,7 @@ class LeaseRedisStoreTest {
     }
 
     @Test
-    void ofSeveralFactoriesOneIsPrimaryOrNamed() {
+    void oneOfSeveralConnectionFactoriesMustBePrimaryOrNamed() {
         refused(withTwoFactories(), "none of them is primary", "lease.redis.connection-factory");
         refused(
                 withTwoFactories().withPropertyValues("lease.redis.connection-factory=three"),
@@ -272,7 +272,7 @@ class LeaseRedisStoreTest {
     }
 
     @Test
-    void whatIsNotSupportedIsRefusedAtTheStart() {
+    void anUnsupportedTopologyOrKeyPrefixFailsTheStart() {
         refused(
                 runner().withBean(
                                 LettuceConnectionFactory.class,

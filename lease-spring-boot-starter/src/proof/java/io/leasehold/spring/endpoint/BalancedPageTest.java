@@ -170,7 +170,7 @@ class BalancedPageTest {
     }
 
     @Test
-    void aStandbyThatCannotReadTheLeaseDoesNotSayThatNobodyLeads() {
+    void aStandbyThatCannotReadTheLeaseShowsTheLeaderAsUnknown() {
         edit(json -> json.get("leases").forEach(lease -> {
             if (lease.at("/instance/holder").asString().startsWith("host-3")) {
                 ((ObjectNode) lease).putNull("leader");
@@ -193,7 +193,7 @@ class BalancedPageTest {
     }
 
     @Test
-    void anInstanceThatIsNoCandidateNamesTheLeaderAndSaysWhatItDoesNotKnow() throws IOException {
+    void aNonCandidateNamesTheLeaderAndShowsThatItHasNotAnswered() throws IOException {
         open(third);
 
         awaitSteady(page -> page.contains("orders is led by host-1", "host-3 never leads", "The leader hasn't answered")

@@ -66,7 +66,7 @@ class LeasePageTest {
     }
 
     @Test
-    void thePageFollowsAFailOverAndSaysWhenNobodyAnswers() throws Exception {
+    void thePageFollowsAFailoverAndShowsWhenItsInstanceStopsAnswering() throws Exception {
         Files.createDirectories(PICTURES);
         remember();
         try (Browser browser = new Browser(directory);
@@ -168,7 +168,7 @@ class LeasePageTest {
     }
 
     @Test
-    void theLeaderShowsItsJobsAndStreamsAsTextAndAStandbySaysWhatItDoesNotKnow() throws Exception {
+    void theLeaderShowsItsJobsAndStreamsAsTextAndAStandbyShowsTheLastRunAsUnknown() throws Exception {
         Files.createDirectories(PICTURES);
         String[] working = {
             "spring.main.sources=" + Working.class.getName(),
@@ -348,7 +348,7 @@ class LeasePageTest {
     static class Sharing {}
 
     @Test
-    void whatIsInTheStoreIsNeverTakenForHtml() throws Exception {
+    void aStoredHolderNameIsNotRenderedAsHtml() throws Exception {
         try (Browser browser = new Browser(directory);
                 Application leader = start(HOSTILE)) {
             await().until(leader.lease()::isHeld);

@@ -38,7 +38,7 @@ class PubSubEmulatorTest extends ListenerContract {
     }
 
     @Test
-    void aShutdownGivesBackWhatAPollerHasFetched() {
+    void aShutdownGivesBackAPollersFetchedMessages() {
         PubSubEmulator emulator = PUB_SUB.emulator();
         List<String> texts =
                 IntStream.range(0, 100).mapToObj(i -> "waiting " + i).toList();

@@ -74,7 +74,7 @@ class PubSubGiveBackTest {
 
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "BEAN_NAME"})
-    void whatAStopCannotFinishInTimeIsGivenBackWithAWarning(PubSubSetUp setUp, CapturedOutput output) {
+    void messagesThatAStopCannotFinishInTimeAreGivenBackWithAWarning(PubSubSetUp setUp, CapturedOutput output) {
         giveBackOnce(setUp, PREFETCH + "=200");
         try (MessagingInstance second = receiveTheRest(setUp, PREFETCH + "=200")) {
             assertThat(output).doesNotContain(PREFETCH);
@@ -141,7 +141,7 @@ class PubSubGiveBackTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"AUTO", "AUTO_ACK"})
-    void aPollerGivesBackWhatItHasFetchedAndFetchesNoMore(String ackMode, CapturedOutput output) {
+    void aStoppingPollerGivesBackItsFetchedMessagesAndFetchesNoMore(String ackMode, CapturedOutput output) {
         server.publish(2 * BACKLOG);
         try (MessagingInstance leader = startPoller("adapter.ack=" + ackMode)) {
             SourcePollingChannelAdapter poller = leader.replica().context().getBean(SourcePollingChannelAdapter.class);
@@ -169,7 +169,7 @@ class PubSubGiveBackTest {
     }
 
     @Test
-    void aShutdownGivesBackWhatAPollerHasFetched() {
+    void aShutdownGivesBackAPollersFetchedMessages() {
         server.publish(BACKLOG);
         try (MessagingInstance leader = startPoller()) {
             await().until(() -> leader.work().begun.get() == 1);

@@ -44,7 +44,7 @@ class PubSubShutdownTest {
     }
 
     @Test
-    void aJobCanAcknowledgeWhatItHasPulled() {
+    void aJobCanAcknowledgeAPulledMessageDuringAShutdown() {
         server.publish(1);
         CompletableFuture<Boolean> pulled = new CompletableFuture<>();
         CompletableFuture<Boolean> acknowledged = new CompletableFuture<>();

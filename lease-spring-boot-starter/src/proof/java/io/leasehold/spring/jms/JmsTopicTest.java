@@ -59,7 +59,7 @@ class JmsTopicTest extends ListenerContract {
     }
 
     @Test
-    void onlyWhatIsNamedFollows() {
+    void onlyTheNamedContainerFollowsTheLease() {
         DefaultMessageListenerContainer container = configure(new DefaultMessageListenerContainer());
         try (LeaderLease other = holdElsewhere()) {
             ListeningReplica standby = startWith(container, "lease.listeners=orders");

@@ -50,7 +50,7 @@ class RabbitTest extends ListenerContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"simple", "direct"})
-    void ofFiveHundredMessagesAStandbyHandlesNone(String kind) {
+    void aStandbyHandlesNoWaitingMessageWhenItsContextRestarts(String kind) {
         RABBIT.publish(destination(), "waiting", 500);
         ListeningReplica standby;
         try (LeaderLease other = holdElsewhere()) {

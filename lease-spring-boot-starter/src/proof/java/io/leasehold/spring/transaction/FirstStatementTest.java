@@ -43,7 +43,7 @@ class FirstStatementTest {
         "MYSQL, JTA, ofLease",
         "MARIADB, JDBC, ofLease"
     })
-    void aFencedTransactionSeesWhatWasCommittedBeforeItsLock(Database server, Manager manager, String poolOfLease)
+    void aFencedTransactionSeesRowsCommittedBeforeItsLock(Database server, Manager manager, String poolOfLease)
             throws Exception {
         String url = server.create();
         lead(application(manager, url, url).withPropertyValues("lease.jdbc.data-source=" + poolOfLease), leader -> {
@@ -54,7 +54,7 @@ class FirstStatementTest {
 
     @ParameterizedTest
     @CsvSource({"MYSQL, JDBC", "MYSQL, JPA", "MYSQL, JTA", "MARIADB, JDBC", "POSTGRESQL, JDBC"})
-    void aTransactionOnASecondDatabaseSeesWhatWasCommittedBeforeItsLock(Database ofLease, Manager manager)
+    void aTransactionOnASecondDatabaseSeesRowsCommittedBeforeItsLock(Database ofLease, Manager manager)
             throws Exception {
         lead(
                 application(manager, Database.MYSQL.create(), ofLease.create()),

@@ -72,7 +72,7 @@ class FailureAnalysisTest {
     }
 
     @Test
-    void aDurationThatIsNoneIsNamed(CapturedOutput output) {
+    void anInvalidDurationIsNamedWithItsProperty(CapturedOutput output) {
         refuse("lease.name=orders", "lease.file.path=" + directory, "lease.ttl=soon");
 
         assertThat(output)
@@ -98,7 +98,7 @@ class FailureAnalysisTest {
     }
 
     @Test
-    void aNameThatBreaksARuleIsSaidToComeFromWhereItDoes(CapturedOutput output) {
+    void theErrorForAnInvalidLeaseNameNamesItsSourceProperty(CapturedOutput output) {
         String path = "lease.file.path=" + directory;
         refuse("spring.application.name=" + "x".repeat(201), path);
         assertThat(output).contains("The lease's name, from spring.application.name, is invalid");
@@ -170,7 +170,7 @@ class FailureAnalysisTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"jdbc", "redis"})
-    void aStoreWithoutWhatItNeedsIsExplained(String store, CapturedOutput output) {
+    void aStoresMissingPrerequisiteIsExplained(String store, CapturedOutput output) {
         refuse("lease.name=orders", "lease.store=" + store);
 
         assertThat(output)

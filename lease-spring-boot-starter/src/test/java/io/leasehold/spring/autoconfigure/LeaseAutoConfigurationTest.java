@@ -116,7 +116,7 @@ class LeaseAutoConfigurationTest {
     }
 
     @Test
-    void ofSeveralStoresOfTheApplicationThePrimaryOneIsUsed() {
+    void thePrimaryOfSeveralStoreBeansIsUsed() {
         LeaseStore own = MemoryStores.lease();
         runner().withPropertyValues("lease.state.store=none")
                 .withBean("first", LeaseStore.class, MemoryStores::lease)
@@ -163,7 +163,7 @@ class LeaseAutoConfigurationTest {
     }
 
     @Test
-    void theStateIsKeptWithTheLeaseWhereNothingElseIsSaid() {
+    void theStateIsInTheLeasesStoreByDefault() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
                 .withPropertyValues("lease.name=orders", "lease.store=kubernetes")

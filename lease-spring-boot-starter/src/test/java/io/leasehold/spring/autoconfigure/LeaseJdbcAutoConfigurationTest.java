@@ -125,7 +125,7 @@ class LeaseJdbcAutoConfigurationTest {
     }
 
     @Test
-    void withoutADataSourceTheStartSaysWhatIsMissing() {
+    void theStartFailsAndNamesTheMissingDataSource() {
         new ApplicationContextRunner()
                 .withConfiguration(
                         AutoConfigurations.of(LeaseAutoConfiguration.class, LeaseJdbcAutoConfiguration.class))
@@ -138,7 +138,7 @@ class LeaseJdbcAutoConfigurationTest {
     }
 
     @Test
-    void ofSeveralDataSourcesOneHasToBeNamed() {
+    void oneOfSeveralDataSourcesMustBeNamed() {
         ApplicationContextRunner two = bare.withUserConfiguration(TwoDataSources.class);
         two.run(context -> assertThat(context)
                 .getFailure()

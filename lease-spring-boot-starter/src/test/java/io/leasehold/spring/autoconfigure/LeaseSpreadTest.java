@@ -56,7 +56,7 @@ class LeaseSpreadTest {
     }
 
     @Test
-    void aLeaseWithTheNameOfOneThatSharesThemIsRefused() {
+    void aLeaseWithTheReservedNameOfAMemberLeaseIsRefused() {
         runner.withPropertyValues("lease.store=none", "lease.leases.shop-1.startAttempts=1")
                 .run(context -> assertThat(context)
                         .getFailure()
@@ -65,7 +65,7 @@ class LeaseSpreadTest {
     }
 
     @Test
-    void theInstancesOfASingleLeaseKnowWhoIsReadyAndItsHandOverIsNoSlower() {
+    void spreadingASingleLeaseListsTheReadyInstancesAndDelaysNoHandOver() {
         ApplicationContextRunner single = new ApplicationContextRunner()
                 .withInitializer(TestClock.stopped()::applyTo)
                 .withConfiguration(StarterAutoConfigurations.all())

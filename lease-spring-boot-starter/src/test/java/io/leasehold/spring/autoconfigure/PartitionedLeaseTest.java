@@ -244,7 +244,7 @@ class PartitionedLeaseTest {
     }
 
     @Test
-    void whatNeedsALeaderIsRefusedWhereAllLeasesHavePartitions() {
+    void leaderOnlyWorkIsRefusedIfAllLeasesHavePartitions() {
         ApplicationContextRunner partitioned = runner.withPropertyValues("lease.store=none");
         Map<String, String> refusals = Map.of(
                 "lease.listeners=prices", "lease.listeners is set",

@@ -131,7 +131,7 @@ class SeveralLeasesTest {
     }
 
     @Test
-    void whatIsNotSaidForOneIsInherited() {
+    void aLeaseInheritsTheSettingsThatItDoesNotOverride() {
         runner().withPropertyValues(
                         "lease.holder-id=replica-a",
                         "lease.start-attempts=2",
@@ -226,7 +226,7 @@ class SeveralLeasesTest {
     }
 
     @Test
-    void aValueThatBreaksARuleIsNamedWhereItWasSaid() {
+    void theErrorForAnInvalidValueNamesThePropertyThatSetIt() {
         runner().withPropertyValues("lease.ttl=20s", "lease.leases.orders.ttl=soon")
                 .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("soon"));
         runner().withPropertyValues("lease.ttl=20s", "lease.leases.orders.renew-interval=19s")

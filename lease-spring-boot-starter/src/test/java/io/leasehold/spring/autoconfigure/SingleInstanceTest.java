@@ -55,7 +55,7 @@ class SingleInstanceTest {
     }
 
     @Test
-    void withoutADirectoryTheStateIsInMemoryAndThatIsSaid(CapturedOutput output) {
+    void withoutADirectoryTheStateIsInMemoryAndTheLogReportsItOnce(CapturedOutput output) {
         alone().run(context -> {
             await().until(context.getBean(LeaderLease.class)::isHeld);
             context.getBean(LeaderState.class).commit("a", "1");

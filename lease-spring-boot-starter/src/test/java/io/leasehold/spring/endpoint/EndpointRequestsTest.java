@@ -193,7 +193,7 @@ class EndpointRequestsTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void onlyTheNamedCheckpointIsSetAndAnImportLogsWhatItRemoves(CapturedOutput output) throws Exception {
+    void onlyTheNamedCheckpointIsSetAndAnImportLogsTheRemovedKeys(CapturedOutput output) throws Exception {
         for (String path : IMPORTS) {
             assertAnswer(send("POST", path, "{\"epoch\":\"a+b\",\"other\":\"1\"}"), 200, "other");
             String skip = path + "/entries?expected=a%2Bb";

@@ -47,7 +47,7 @@ class LeaseEndpointTest {
     private final LeaseStore store = MemoryStores.lease();
 
     @Test
-    void theJsonTellsWhoLeadsAndHowThisInstanceStands() throws Exception {
+    void theJsonShowsTheLeaderAndTheStatusOfThisInstance() throws Exception {
         try (Application leader = leading();
                 Application standby = standby()) {
             String holder = leader.lease().status().holder();
@@ -80,7 +80,7 @@ class LeaseEndpointTest {
     }
 
     @Test
-    void theJsonTellsOfEachInstanceWhetherItIsReadyIfTheyKnowEachOther() throws Exception {
+    void theJsonShowsEachInstancesReadinessIfSpreadIsOn() throws Exception {
         String[] known = {
             "lease.spread=true", "lease.renew-interval=250ms", "lease.state.store=none", "lease.file.path=" + directory
         };
@@ -144,7 +144,7 @@ class LeaseEndpointTest {
     }
 
     @Test
-    void nobodyCanWriteOrReadTheStateUnlessItIsAllowed() throws Exception {
+    void writeOperationsAndTheStateEndpointAreOffByDefault() throws Exception {
         try (Application leader = leading()) {
             assertThat(post(leader, "/lease/orders", "{}").statusCode()).isEqualTo(405);
             assertThat(post(leader, "/lease/orders", "{").statusCode()).isEqualTo(405);
@@ -173,7 +173,7 @@ class LeaseEndpointTest {
     }
 
     @Test
-    void anInstanceRestsUntilItIsToldToTakePartAgain() throws Exception {
+    void anInstanceRestsUntilARestOfZeroIsPosted() throws Exception {
         try (Application only = leading(WRITABLE)) {
             only.lease().rest(Duration.ofHours(1));
             await().until(() -> only.lease().status().phase() == Phase.STANDBY);

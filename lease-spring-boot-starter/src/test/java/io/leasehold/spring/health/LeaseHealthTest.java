@@ -209,7 +209,7 @@ class LeaseHealthTest {
     }
 
     @Test
-    void whoDoesNotContendIsUnknown() {
+    void theHealthOfAnInstanceThatHasLeftTheElectionIsUnknown() {
         Replica replica = Replica.start(store);
         await().until(replica.lease()::isHeld);
         HealthIndicator indicator = replica.context().getBean("leaseHealthIndicator", HealthIndicator.class);

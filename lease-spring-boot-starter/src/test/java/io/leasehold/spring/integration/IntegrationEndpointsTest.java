@@ -125,7 +125,7 @@ class IntegrationEndpointsTest {
     }
 
     @Test
-    void whatAGrantedListenerYieldsIsSteppedDownFrom() {
+    void yieldingTheContextOfAGrantedEventMakesTheLeaderStepDown() {
         try (Replica replica = start("orders")) {
             Events events = replica.context().getBean(Events.class);
             await().until(() -> events.last != null);

@@ -95,7 +95,7 @@ class IntegrationSourcesTest {
 
     @ParameterizedTest
     @CsvSource({"feed, feed", "alias, feed", "'feed,role:orders', role:orders", "'*,feed', role:orders"})
-    void anEndpointFollowsOnceWhateverItIsCalled(String names, String container) {
+    void anEndpointFollowsTheLeaseOnceWhetherSelectedByNameAliasOrRole(String names, String container) {
         feed.setRole("orders");
         runner().withInitializer(context -> context.getBeanFactory().registerAlias("feed", "alias"))
                 .withPropertyValues("lease.listeners=" + names)

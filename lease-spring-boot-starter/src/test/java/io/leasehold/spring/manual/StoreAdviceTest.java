@@ -63,7 +63,7 @@ class StoreAdviceTest {
     }
 
     @Test
-    void ofSeveralDataSourcesTheUserChoosesOne() {
+    void theAdviceLetsTheUserChooseAmongSeveralDataSources() {
         ApplicationContextRunner runner = Applications.with("jdbc")
                 .withBean("orders", DataSource.class, StoreAdviceTest::database)
                 .withBean("reports", DataSource.class, StoreAdviceTest::database);

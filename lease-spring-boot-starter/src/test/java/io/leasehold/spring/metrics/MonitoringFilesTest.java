@@ -144,7 +144,7 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void everyAlertSaysWhatItMeansWhatToLookAtAndWhatToDo() throws IOException {
+    void everyAlertHasASummaryADiagnosticHintAnActionAndARunbook() throws IOException {
         assertThat(alerts("annotations"))
                 .allSatisfy(annotations -> assertThat(annotations)
                         .asInstanceOf(InstanceOfAssertFactories.MAP)

@@ -100,7 +100,7 @@ class WorkMetricsTest {
     }
 
     @Test
-    void aStandbyExportsEachCounterAsZeroAndWhatItDoesNotKnowAsNaN() {
+    void aStandbyExportsCountersAsZeroAndUnknownValuesAsNaN() {
         cluster.lead("01 01:00", Nightly.class, FakeStream.class).runUntil("01 02:00");
         bind(cluster.start(new ManualScheduler(at("01 03:00")), Nightly.class, FakeStream.class));
 

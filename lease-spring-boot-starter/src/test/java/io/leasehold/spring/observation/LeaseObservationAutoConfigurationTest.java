@@ -66,7 +66,7 @@ class LeaseObservationAutoConfigurationTest {
     }
 
     @Test
-    void whatIsTurnedOffIsNotObserved() {
+    void aDisabledObservationCreatesNoTimer() {
         boot.withPropertyValues("management.observations.enable.lease.acquire=false")
                 .withBean("simple", MeterRegistry.class, () -> simple)
                 .run(context -> {

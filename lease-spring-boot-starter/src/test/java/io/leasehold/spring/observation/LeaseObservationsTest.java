@@ -78,7 +78,7 @@ class LeaseObservationsTest {
     }
 
     @Test
-    void whatAListenerDoesWhileItStartsIsPartOfTheStart() {
+    void onAcquiredRunsInsideTheStartObservation() {
         CompletableFuture<String> current = new CompletableFuture<>();
         lease.addListener(new LeaseListener() {
             @Override

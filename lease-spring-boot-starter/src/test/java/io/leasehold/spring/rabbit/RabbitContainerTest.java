@@ -36,7 +36,7 @@ class RabbitContainerTest {
     }
 
     @Test
-    void theContainerCanAskAnAdapterWhoSettlesAMessage() {
+    void aGuardedAdapterForwardsMaySettleDelivery() {
         AbstractAdaptableMessageListener listener = (AbstractAdaptableMessageListener) guarded(new Adapter());
         assertThat(listener.maySettleDelivery()).isFalse();
     }

@@ -73,7 +73,7 @@ class LeaseTestTest {
     }
 
     @Test
-    void whatIsGrantedLeadsWithItsListenersStarted(TestLease lease) {
+    void grantMakesTheApplicationLeadAndStartsItsListeners(TestLease lease) {
         assertThat(lease.grant()).isSameAs(application);
         assertThat(application.isHeld()).isTrue();
         assertThat(poller.isRunning()).isTrue();
@@ -83,7 +83,7 @@ class LeaseTestTest {
     }
 
     @Test
-    void whatIsRevokedHasStopped(TestLease lease) {
+    void revokeEndsTheTermAndStopsTheListeners(TestLease lease) {
         lease.grant();
         lease.revoke();
 
@@ -94,7 +94,7 @@ class LeaseTestTest {
     }
 
     @Test
-    void whatIsFrozenSurrendersByItself(TestLease lease) {
+    void aFrozenLeaderStepsDownByItself(TestLease lease) {
         lease.grant();
         lease.freeze();
         assertThat(application.isHeld()).isTrue();

@@ -267,7 +267,7 @@ class CheckpointOrderTest {
     }
 
     @Test
-    void aServiceThatJoinsAnEndedTransactionIsToldToBeginANewOne() {
+    void aCommitInAnEndedTransactionFailsAndAdvisesRequiresNew() {
         withTwoManagers(leader -> {
             Runnable late = () -> leader.context().getBean(Service.class).run(() -> store(leader, 2));
             AtomicReference<@Nullable Throwable> inListener = new AtomicReference<>();

@@ -194,7 +194,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void aTransactionSeesItsOwnCommitsAndNobodyElseDoes() {
+    void aTransactionsCheckpointsAreVisibleOnlyToItUntilItCommits() {
         lead(runner, leader -> {
             leader.state().commit(Map.of("a", "1", "b", "1"));
             leader.transaction().executeWithoutResult(transaction -> {
@@ -221,7 +221,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void whatIsRolledBackToASavepointIsNotCommitted() {
+    void aRollbackToASavepointDiscardsTheLaterCheckpoints() {
         lead(runner, leader -> {
             leader.transaction().executeWithoutResult(transaction -> {
                 Object empty = transaction.createSavepoint();
@@ -239,7 +239,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void aTransactionOfItsOwnKeepsWhatTheOuterOneRollsBack() {
+    void aCheckpointOfARequiresNewTransactionSurvivesTheOuterRollback() {
         lead(runner, leader -> {
             TransactionTemplate own = leader.transaction();
             own.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
@@ -257,7 +257,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void aReadOnlyTransactionIsRefusedWhatItCannotDo() {
+    void aCommitInAReadOnlyTransactionAndAFenceOutsideATransactionAreRefused() {
         lead(runner, leader -> {
             TransactionTemplate reading = leader.transaction();
             reading.setReadOnly(true);
@@ -304,7 +304,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void whatIsCommittedJustBeforeTheTransactionIsPartOfIt() {
+    void aCheckpointFromABeforeCommitCallbackIsPartOfTheTransaction() {
         lead(runner, leader -> {
             TransactionTemplate own = leader.transaction();
             own.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
@@ -520,7 +520,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void theTransactionOfAMessageIsFencedByItselfWhoeverBeginsIt() {
+    void aMessagesTransactionIsFencedWhetherTheContainerOrTheListenerBeginsIt() {
         for (boolean begunByContainer : new boolean[] {true, false}) {
             lead(
                     runner.withUserConfiguration(Polling.class, Listening.class)
@@ -562,7 +562,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void aCommitThatFailsInATransactionIsToldUntilOneSucceeds() {
+    void theStatusShowsAFailedTransactionalCommitUntilACommitSucceeds() {
         lead(runner, leader -> {
             LeaderLease lease = leader.context().getBean(LeaderLease.class);
             leader.jdbc().execute("alter table lease_state rename to away");
@@ -579,7 +579,7 @@ class LeaseTransactionsTest {
     }
 
     @Test
-    void aStateThatSomebodyHasReformattedEndsTheTermInsteadOfRefusingEveryCommit() {
+    void anExternallyReformattedStateEndsTheTermInsteadOfRefusingEveryCommit() {
         lead(runner, leader -> {
             leader.state().commit("last", "1");
             leader.jdbc().update("update lease_state set entries = replace(entries, ':', ' : ')");

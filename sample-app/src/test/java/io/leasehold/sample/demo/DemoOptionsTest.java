@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DemoOptionsTest {
 
     @Test
-    void whatIsNotGivenHasADefault() {
+    void omittedOptionsHaveDefaults() {
         assertThat(DemoOptions.parse("--ttl=5s", "--publish-every=20ms"))
                 .isEqualTo(new DemoOptions(
                         Duration.ofSeconds(5), Duration.ofMillis(20), Duration.ofSeconds(1), Duration.ofSeconds(120)));
@@ -19,7 +19,7 @@ class DemoOptionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"--ttl", "ttl=3s", "--ttl=soon", "--ttl=0s", "--ttl=-3s", "--ttl=10us", "--tll=3s"})
-    void whatCannotBeUnderstoodIsRefusedByName(String arg) {
+    void anInvalidOptionIsRefusedByName(String arg) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> DemoOptions.parse(arg))
                 .withMessageContaining(arg.contains("tll") ? "tll" : arg);

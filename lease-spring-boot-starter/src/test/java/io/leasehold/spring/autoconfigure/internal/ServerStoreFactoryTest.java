@@ -63,13 +63,13 @@ class ServerStoreFactoryTest {
     }
 
     @Test
-    void aStoreIsLookedAtOnceAllBeansAreThere() {
+    void aStoreIsCheckedOnceAllSingletonsExist() {
         stores.leaseStore(settings);
         assertThatThrownBy(stores::afterSingletonsInstantiated).isInstanceOf(LeaseConfigurationException.class);
     }
 
     @Test
-    void aStoreThatIsMadeLaterIsLookedAtAtOnce() {
+    void aStoreCreatedAfterTheSingletonsIsCheckedAtOnce() {
         stores.afterSingletonsInstantiated();
         assertThatThrownBy(() -> stores.leaseStore(settings)).isInstanceOf(LeaseConfigurationException.class);
     }

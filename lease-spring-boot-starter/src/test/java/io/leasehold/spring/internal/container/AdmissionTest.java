@@ -61,7 +61,7 @@ class AdmissionTest {
     }
 
     @Test
-    void whatAMessageCallsIsPartOfItsWork() {
+    void aCallFromARunningMessageIsAdmittedDuringAStepDown() {
         CountDownLatch stopped = new CountDownLatch(1);
         LeaderLease draining = new LeaderLease(
                 LeaseSettings.builder("orders").ttl(Duration.ofHours(1)).build(), MemoryStores.lease(), null);
@@ -142,7 +142,7 @@ class AdmissionTest {
     }
 
     @Test
-    void nobodyWaitsForTheMessagesOfAContainerThatWasStartedAgain() {
+    void aStopDoesNotWaitForTheMessagesOfARestartedContainer() {
         FakeContainer started = new FakeContainer("orders");
         ListenerContainer container = new ListenerContainer("orders", started) {
             @Override

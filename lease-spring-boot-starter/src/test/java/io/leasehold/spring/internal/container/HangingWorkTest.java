@@ -119,7 +119,7 @@ class HangingWorkTest {
 
     @ParameterizedTest
     @EnumSource
-    void aSlowStopSaysOnceWhatItWaitsFor(Work work, CapturedOutput log) {
+    void aSlowStopLogsTheRunningWorkOnce(Work work, CapturedOutput log) {
         Replica replica = start(context -> {});
         CompletableFuture<Void> done = inBackground(() -> perform(work, replica, this::waitForTheServer));
         replica.lease().stepDown();

@@ -43,14 +43,14 @@ class ManagedContainerTest {
     }
 
     @Test
-    void whatRunsAlreadyIsNotStartedAgain() {
+    void aRunningContainerIsNotStartedAgain() {
         fake.start();
         container.start(() -> true).join();
         assertThat(fake.calls()).containsExactly("start");
     }
 
     @Test
-    void whatHasStoppedAlreadyIsNotAskedForACallback() {
+    void aStoppedContainerIsNotStoppedAgain() {
         container.stop();
         assertThat(fake.calls()).isEmpty();
         assertThat(container.isQuiet()).isTrue();
@@ -66,7 +66,7 @@ class ManagedContainerTest {
     }
 
     @Test
-    void whatSomebodyElseStartedDuringAStopIsStoppedAgain() {
+    void aContainerThatIsRestartedDuringAStopIsStoppedAgain() {
         fake.onStop(callback -> {});
         container.start(() -> true).join();
         container.stop();

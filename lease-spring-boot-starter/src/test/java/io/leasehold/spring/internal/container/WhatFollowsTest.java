@@ -62,7 +62,7 @@ class WhatFollowsTest {
     }
 
     @Test
-    void withoutBeingToldNoListenerFollowsAndTheLogSaysHowToChangeThat(CapturedOutput output) {
+    void noListenerFollowsTheLeaseByDefaultAndTheLogNamesTheAnnotation(CapturedOutput output) {
         standby.withBean(Everywhere.class).run(context -> {
             assertThat(running(context.getBean(JmsListenerEndpointRegistry.class)))
                     .containsExactly("audit");
@@ -98,7 +98,7 @@ class WhatFollowsTest {
     }
 
     @Test
-    void ofAnAnnotatedClassTheListenersAndScheduledMethodsFollow(CapturedOutput output) {
+    void theListenersAndScheduledMethodsOfAnAnnotatedClassFollowTheLease(CapturedOutput output) {
         standby.withBean(Everywhere.class).withBean("feed", AllWork.class).run(context -> {
             assertThat(running(context.getBean(JmsListenerEndpointRegistry.class)))
                     .containsExactly("audit");

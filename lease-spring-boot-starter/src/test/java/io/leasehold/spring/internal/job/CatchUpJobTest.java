@@ -114,7 +114,7 @@ class CatchUpJobTest {
     }
 
     @Test
-    void ofSeveralMissedTimesOnlyTheLastRuns() {
+    void onlyTheLastOfSeveralMissedTimesRuns() {
         cluster.lead("01 01:00", Nightly.class).stop();
 
         cluster.lead("05 08:00", Nightly.class).runUntil("05 09:00");

@@ -464,7 +464,7 @@ class OverlapTest {
     }
 
     @Test
-    void ofTwoTransactionsThatWaitForEachOthersJobOneFails() {
+    void oneTransactionFailsIfTwoWaitForEachOthersJob() {
         cluster.stopLeaseClocks();
         Instance leader = cluster.lead("01 01:30", Cron.class, Rate.class);
         Job other = leader.context().getBean(Rate.class);

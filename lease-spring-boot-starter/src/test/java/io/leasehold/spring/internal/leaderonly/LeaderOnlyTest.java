@@ -116,7 +116,7 @@ class LeaderOnlyTest {
     }
 
     @Test
-    void whatACallCallsIsNotSkippedWhileTheLeaseIsHeld() {
+    void aNestedCallIsNotSkippedDuringAStepDown() {
         runner().withPropertyValues("lease.drain-timeout=10m")
                 .withBean(Work.class)
                 .run(leader -> {
@@ -145,7 +145,7 @@ class LeaderOnlyTest {
     }
 
     @Test
-    void ofSeveralLeasesTheNamedOneCounts() {
+    void aMethodFollowsOnlyTheLeaseThatItNames() {
         severalLeases().withBean(OrdersWork.class).run(context -> {
             LeaderLease orders = context.getBean("leasehold.orders.leaderLease", LeaderLease.class);
             OrdersWork work = context.getBean(OrdersWork.class);
@@ -182,7 +182,7 @@ class LeaderOnlyTest {
     }
 
     @Test
-    void whichOfSeveralLeasesHasToBeSaid() {
+    void anAmbiguousOrUnknownLeaseFailsTheStart() {
         severalLeases()
                 .withBean(Work.class)
                 .run(context -> assertThat(context)
@@ -207,7 +207,7 @@ class LeaderOnlyTest {
     }
 
     @Test
-    void whatWouldHaveNoEffectIsRefused() {
+    void anAnnotationThatWouldHaveNoEffectIsRefused() {
         for (Class<?> type : List.of(
                 PrivateWork.class,
                 FinalWork.class,
@@ -237,7 +237,7 @@ class LeaderOnlyTest {
     }
 
     @Test
-    void whatTheLeaderDoesWhenTheApplicationStartsIsNotSkipped() {
+    void theLeadersCallsAtStartupAreNotSkipped() {
         runner().withUserConfiguration(Scheduling.class)
                 .withInitializer(Replica::awaitingTheElection)
                 .withBean(DailyWork.class)
