@@ -10,23 +10,23 @@ import org.junit.jupiter.api.BeforeAll;
  * subclasses can't run in parallel in one JVM.
  */
 @NullMarked
-abstract class MockApiServerFixture {
-    static MockApiServer api;
+public abstract class MockApiServerFixture {
+    protected static MockApiServer api;
 
-    final String name = MockApiServer.newName();
+    protected final String name = MockApiServer.newName();
 
     @BeforeAll
-    static void startServer() {
+    protected static void startServer() {
         api = new MockApiServer();
     }
 
     @AfterAll
-    static void stopServer() throws Exception {
+    protected static void stopServer() throws Exception {
         api.close();
     }
 
     @AfterEach
-    void endFaultsAndCloseStores() throws Exception {
+    protected void endFaultsAndCloseStores() throws Exception {
         api.faultsOver();
         api.closeStores();
     }

@@ -7,7 +7,7 @@ import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseSpec;
 import io.leasehold.LeaseSettings;
 import io.leasehold.ManualClock;
-import io.leasehold.kubernetes.MockApiServer;
+import io.leasehold.kubernetes.MockApiServerFixture;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.state.StateStore;
 import java.time.Duration;
@@ -17,9 +17,6 @@ import java.time.ZonedDateTime;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,29 +25,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a contender makes of a Lease that another election, or a person, writes to. */
 @Tag("servers")
-class OtherElectionsTest {
+class OtherElectionsTest extends MockApiServerFixture {
     private static final Duration TTL = Duration.ofSeconds(10);
     private static final Duration RENEW = Duration.ofSeconds(2);
     private static final int THEIR_DURATION_S = 15;
-    private static MockApiServer api;
 
-    private final String name = MockApiServer.newName();
     private final ManualClock clock = new ManualClock();
-
-    @BeforeAll
-    static void startServer() {
-        api = new MockApiServer();
-    }
-
-    @AfterAll
-    static void stopServer() throws Exception {
-        api.close();
-    }
-
-    @AfterEach
-    void closeStores() throws Exception {
-        api.closeStores();
-    }
 
     private Contender contender(String holder, @Nullable StateStore state) {
         LeaseSettings settings = LeaseSettings.builder(name)
