@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 final class Remedies {
     static final String ABORTED_TRANSACTION = "The transaction can't commit, because an earlier statement failed and"
             + " its exception was caught. PostgreSQL has aborted the transaction (SQL state 25P02), so none of its rows"
-            + " are stored. To skip duplicates, use 'insert ... on conflict do nothing'. To continue after other failures,"
-            + " use a savepoint. See lease-spring-boot-starter/docs/transactions.md.";
+            + " are stored. To skip duplicates, use 'insert ... on conflict do nothing'. With a JDBC transaction manager,"
+            + " you can also run the statement within a savepoint. See lease-spring-boot-starter/docs/transactions.md.";
 
     static final String READ_ONLY_TRANSACTION = "The connection is read-only, or leads to a database that rejects"
             + " writes. If the transaction only reads, mark it with @Transactional(readOnly = true), which needs no fence."
