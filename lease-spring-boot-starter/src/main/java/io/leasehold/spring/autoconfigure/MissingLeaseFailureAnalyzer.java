@@ -15,6 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
@@ -24,8 +25,8 @@ import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 
 /**
- * Explains a bean of the lease that is missing because the starter is off. Comes before Spring Boot's analyzer, which
- * would suggest defining the bean.
+ * Explains a bean of the lease that is missing because the starter or the state is off. Comes before Spring Boot's
+ * analyzer, which would suggest defining the bean.
  */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBeanDefinitionException> {
@@ -51,13 +52,18 @@ final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBe
     @Override
     protected @Nullable FailureAnalysis analyze(Throwable rootFailure, NoSuchBeanDefinitionException cause) {
         Class<?> type = cause.getBeanType();
-        if (type == null
-                || !TYPES.contains(type)
-                || cause.getNumberOfBeansFound() > 0
-                || beans.containsBean(Leases.BEAN)) {
+        if (type == null || !TYPES.contains(type) || cause.getNumberOfBeansFound() > 0) {
             return null;
         }
         String need = consumer(rootFailure) + " needs a bean of type " + type.getName() + ". ";
+        if (beans.containsBean(Leases.BEAN)) {
+            return (type == LeaderState.class || type == StateStore.class) && isStateOff()
+                    ? new FailureAnalysis(
+                            need + "lease.state.store is none, so the lease has no state.",
+                            "Remove lease.state.store=none, or restore the property's earlier value.",
+                            cause)
+                    : null;
+        }
         if (!environment.getProperty(EnableAutoConfiguration.ENABLED_OVERRIDE_PROPERTY, Boolean.class, true)) {
             return new FailureAnalysis(
                     need + "Auto-configuration is off, as it is in a test slice, so there is no lease.",
@@ -72,6 +78,13 @@ final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBe
                     cause);
         }
         return null;
+    }
+
+    /** False if all leases have partitions, which always keep a state. */
+    private boolean isStateOff() {
+        return "none".equalsIgnoreCase(environment.getProperty("lease.state.store"))
+                && beans instanceof ListableBeanFactory listable
+                && listable.getBeanNamesForType(LeaderLease.class, false, false).length > 0;
     }
 
     private static String consumer(Throwable failure) {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.config.RuntimeBeanReference;
 import org.springframework.beans.factory.support.RootBeanDefinition;
@@ -152,6 +153,17 @@ class ExistingTestsTest {
         assertThat(output)
                 .contains(
                         "The bean 'existingTestsTest.Counter' needs", "In a test, use @LeaseTest", "lease.store=none");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "lease.name=orders, 'lease.state.store is none, so the lease has no state'",
+        "lease.leases.feeds.partitions=1, Consider defining a bean"
+    })
+    void aMissingStateNamesThePropertyOnlyIfThatIsTheCause(String lease, String text, CapturedOutput output) {
+        refuse(LeaderState.class, Application.class, lease, "lease.store=none", "lease.state.store=none");
+
+        assertThat(output).contains("APPLICATION FAILED TO START", text);
     }
 
     @Test
