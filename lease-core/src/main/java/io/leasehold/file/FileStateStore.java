@@ -13,15 +13,11 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BinaryOperator;
-import java.util.function.UnaryOperator;
-import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +43,7 @@ public final class FileStateStore implements StateStore {
     private static final int LARGEST_STATE = 256 * 1024 * 1024;
 
     /** Extra bytes beyond the largest state, so that a successor with a longer id can still write and read it. */
-    private static final int RESERVED_BYTES = 64 * 1024;
+    static final int RESERVED_BYTES = 64 * 1024;
 
     /** A read is repeated if a new leader deletes old segments between the listing and the read. */
     private static final int READ_ATTEMPTS = 16;
@@ -153,7 +149,7 @@ public final class FileStateStore implements StateStore {
                 throw new StateFenceException(location(), epoch, epoch);
             }
             Map<String, String> entries = own != null && own.seeded() ? entries(own) : inherited(epoch, seen);
-            Session session = new Session(leaseId, holder, epoch, entries, identity);
+            FileSession session = new FileSession(this, leaseId, holder, epoch, entries, identity);
             session.seed();
             if (directory.isOfPartition() || epochs.size() >= MAX_SEGMENTS) {
                 // Normally the first verify() cleans up, but a partition's record may never be verified.
@@ -193,11 +189,20 @@ public final class FileStateStore implements StateStore {
         return directory.path().toString();
     }
 
+    EpochDirectory directory() {
+        return directory;
+    }
+
+    int largestState() {
+        return largestState;
+    }
+
     /**
      * Reads the id in the directory marker, and throws if it has changed or vanished. An unmounted directory would
      * otherwise pass for an empty state.
      */
-    private @Nullable String markerId() throws IOException {
+    @Nullable
+    String markerId() throws IOException {
         String found = directory.markerId();
         String known = knownId;
         if (known == null) {
@@ -287,7 +292,7 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    private void cleanUp(long epoch) {
+    void cleanUp(long epoch) {
         try {
             NavigableSet<Long> lower = directory.epochs().headSet(epoch, false);
             lower.descendingSet().stream().skip(KEPT_SEGMENTS).forEach(this::delete);
@@ -305,7 +310,7 @@ public final class FileStateStore implements StateStore {
         }
     }
 
-    private StateStoreException failure(String what, IOException cause) {
+    StateStoreException failure(String what, IOException cause) {
         return new StateStoreException(
                 "The state at " + directory.path() + " " + what + ": " + FileLeaseStore.describe(cause), cause);
     }
@@ -314,7 +319,7 @@ public final class FileStateStore implements StateStore {
      * Returns a fence exception if a higher epoch exists, and otherwise the failure. A successor can cause the failure,
      * because it deletes old segments and temporary files.
      */
-    private RuntimeException fencedOr(long epoch, StateStoreException failure) {
+    RuntimeException fencedOr(long epoch, StateStoreException failure) {
         try {
             long highest = EpochDirectory.highest(directory.epochs());
             if (highest > epoch) {
@@ -326,152 +331,5 @@ public final class FileStateStore implements StateStore {
             failure.addSuppressed(e);
         }
         return failure;
-    }
-
-    /** The segment of one epoch. */
-    private final class Session implements StateSession {
-        private final String leaseId;
-        private final String holder;
-        private final long epoch;
-        private final long identity;
-        /** The checksums of the file's possible contents: the last acknowledged write, and all later attempts. */
-        private final Set<Long> written = new HashSet<>();
-
-        private volatile Map<String, String> last;
-
-        /** Read by the thread that renews. */
-        private volatile long lastSequence;
-
-        private boolean cleanedUp;
-        private long sequence;
-
-        Session(String leaseId, String holder, long epoch, Map<String, String> seed, long identity) {
-            this.leaseId = leaseId;
-            this.holder = holder;
-            this.epoch = epoch;
-            this.last = seed;
-            this.identity = identity;
-        }
-
-        @Override
-        public Map<String, String> entries() {
-            return last;
-        }
-
-        @Override
-        public StateVersion version() {
-            return new StateVersion(epoch, lastSequence);
-        }
-
-        /** Writes the initial entries into the segment that {@code open} has created. */
-        void seed() {
-            write(segment(last), last, true);
-        }
-
-        @Override
-        public void write(UnaryOperator<Map<String, String>> change) {
-            Map<String, String> entries = Map.copyOf(change.apply(last));
-            byte[] contents = segment(entries);
-            if (contents.length > largestState) {
-                throw new StateStoreException("The state at " + directory.path() + " would have " + contents.length
-                        + " bytes, but the limit is " + largestState + "; nothing was written");
-            }
-            write(contents, entries, isAsWritten());
-        }
-
-        /** Leaves room for the segment's other fields. */
-        @Override
-        public long sizeLimit() {
-            return largestState - 2048L;
-        }
-
-        @Override
-        public void verify() {
-            if (!isAsWritten()) {
-                write(segment(last), last, false);
-            }
-            if (!cleanedUp) {
-                cleanedUp = true;
-                cleanUp(epoch);
-            }
-        }
-
-        /** Returns false if the segment is missing, outdated or damaged. The next write repairs it. */
-        private boolean isAsWritten() {
-            byte[] found;
-            try {
-                requireSameDirectory();
-                found = directory.read(epoch, largestState + RESERVED_BYTES);
-            } catch (IOException e) {
-                throw failure("could not be read", e);
-            }
-            if (found != null && written.contains(checksum(found))) {
-                return true;
-            }
-            if (found != null && sequence(found) >= lastSequence) {
-                throw new StateFenceException(location(), epoch);
-            }
-            return false;
-        }
-
-        /** A successor that opens the original doesn't fence the writes to a copy. */
-        private void requireSameDirectory() throws IOException {
-            if (directory.identity() != identity) {
-                LOG.warn(
-                        "{} is no longer the directory that epoch {} opened. Make sure that all instances use the same one",
-                        location(),
-                        epoch);
-                throw new StateFenceException(location(), epoch);
-            }
-        }
-
-        private static long checksum(byte[] contents) {
-            CRC32 checksum = new CRC32();
-            checksum.update(contents);
-            return checksum.getValue();
-        }
-
-        private long sequence(byte[] found) {
-            try {
-                return Json.readSegment(found, epoch).sequence();
-            } catch (UnreadableException e) {
-                return -1;
-            }
-        }
-
-        private byte[] segment(Map<String, String> entries) {
-            return Json.write(new Segment(leaseId, holder, epoch, ++sequence, true, entries));
-        }
-
-        private void write(byte[] contents, Map<String, String> entries, boolean wasAsWritten) {
-            long number = sequence;
-            long own = checksum(contents);
-            written.add(own);
-            NavigableSet<Long> epochs;
-            String id;
-            try {
-                directory.replaceDurably(epoch, contents);
-                epochs = directory.epochs();
-                id = markerId();
-                requireSameDirectory();
-            } catch (IOException e) {
-                throw fencedOr(epoch, failure("may or may not have been written", e));
-            }
-            long highest = EpochDirectory.highest(epochs);
-            if (highest > epoch) {
-                throw new StateFenceException(location(), epoch, highest);
-            }
-            if (highest < epoch || !leaseId.equals(id)) {
-                throw new StateStoreException("The state at " + directory.path()
-                        + " is missing after a write; its directory may have been emptied or unmounted");
-            }
-            written.clear();
-            written.add(own);
-            last = entries;
-            lastSequence = number;
-            if (!wasAsWritten) {
-                LOG.warn("{} was deleted, restored or damaged; its leader has written it again", directory.file(epoch));
-            }
-        }
     }
 }

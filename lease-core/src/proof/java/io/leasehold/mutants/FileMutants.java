@@ -55,15 +55,16 @@ final class FileMutants {
                         "two processes commit",
                         Rule.COMMITS_ARE_KEPT,
                         Mutant.edit(
-                                "file/FileStateStore.java",
-                                "session.seed();",
-                                "byte[] seeded = session.segment(entries); directory.replaceDurably(epoch, seeded);"
-                                        + " session.written.add(Session.checksum(seeded));")),
+                                "file/FileSession.java",
+                                "write(segment(last), last, true);",
+                                "byte[] seeded = segment(last); written.add(checksum(seeded));"
+                                        + " try { directory.replaceDurably(epoch, seeded); }"
+                                        + " catch (IOException e) { throw store.failure(\"was not seeded\", e); }")),
                 Mutant.simulated(
                         "A_COMMIT_LISTS_BEFORE_ITS_WRITE",
                         Rule.COMMITS_ARE_KEPT,
                         Mutant.edit(
-                                "file/FileStateStore.java",
+                                "file/FileSession.java",
                                 "directory.replaceDurably(epoch, contents); epochs = directory.epochs();",
                                 "epochs = directory.epochs(); directory.replaceDurably(epoch, contents);")),
                 Mutant.simulated(
