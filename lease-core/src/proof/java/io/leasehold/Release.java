@@ -22,7 +22,9 @@ public enum Release {
     /** The first with batches of Pub/Sub messages. It writes format 2. */
     BATCHES("f6ee733"),
     /** The first whose hand-over waits for a listener that has called a running job. It writes format 2. */
-    WAITING_CALLS("5dc533f");
+    WAITING_CALLS("5dc533f"),
+    /** The first in which a copied lease waits for its state. It writes format 2. */
+    CHECKED_COPIES("60e9fae");
 
     private final String commit;
 
