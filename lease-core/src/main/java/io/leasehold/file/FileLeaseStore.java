@@ -2,7 +2,7 @@ package io.leasehold.file;
 
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
-import io.leasehold.internal.json.TermContents;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
@@ -255,7 +255,7 @@ public final class FileLeaseStore implements LeaseStore {
 
     private LeaseSnapshot snapshot(@Nullable String id, long epoch, byte[] contents) throws IOException {
         long identity = directory.identity();
-        String text = TermContents.of(contents, identity);
+        String text = LeaseContents.encodeFile(contents, identity);
         try {
             Json.requireWhole(contents, FILE_LIMIT);
             LeaseRecord record = Json.readLease(contents, epoch, identity);
@@ -337,6 +337,6 @@ public final class FileLeaseStore implements LeaseStore {
     /** Returns an epoch's contents in the form of {@link LeaseSnapshot#contents()}, or empty if its file is missing. */
     private String contents(long epoch) throws IOException {
         byte[] contents = epoch == 0 ? null : directory.read(epoch, FILE_LIMIT);
-        return contents == null ? "" : TermContents.of(contents, directory.identity());
+        return contents == null ? "" : LeaseContents.encodeFile(contents, directory.identity());
     }
 }

@@ -11,7 +11,7 @@ import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashMonitor;
-import io.leasehold.internal.json.TermContents;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.internal.term.TermHistory;
@@ -301,7 +301,7 @@ final class Claimant {
                     name,
                     candidate.store().location(),
                     claim.epoch());
-        } else if (isEmpty && found.epoch() > 0 && TermContents.recordEvenIfCopied(found) == null) {
+        } else if (isEmpty && LeaseContents.of(found).isDamaged()) {
             LOG.error(
                     "Lease {}: the lease at {} is damaged, and its state is empty. Epoch {} begins without the"
                             + " checkpoints of earlier terms.{}",

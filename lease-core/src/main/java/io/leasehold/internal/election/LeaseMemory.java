@@ -3,7 +3,7 @@ package io.leasehold.internal.election;
 import io.leasehold.internal.Accessor;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.json.Json.Marker;
-import io.leasehold.internal.json.TermContents;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
@@ -158,7 +158,7 @@ public final class LeaseMemory {
         if (snapshot.ttl().compareTo(longestTtl) > 0) {
             longestTtl = snapshot.ttl();
         }
-        LeaseRecord record = TermContents.recordEvenIfCopied(snapshot);
+        LeaseRecord record = LeaseContents.of(snapshot).recordEvenIfCopied();
         if (record != null
                 && (record.state().equals(StateVersion.NONE) || record.state().compareTo(newestState) > 0)) {
             newestState = record.state();

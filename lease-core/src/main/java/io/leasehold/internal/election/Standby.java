@@ -3,7 +3,7 @@ package io.leasehold.internal.election;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.LeaseClock.Moment;
 import io.leasehold.internal.crash.CrashMonitor;
-import io.leasehold.internal.json.TermContents;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.internal.term.TermHistory;
 import io.leasehold.state.StateHead;
 import io.leasehold.store.LeaseRecord;
@@ -131,8 +131,8 @@ final class Standby {
             sawChange = seen != null;
             deferredAtNs = null;
         }
-        LeaseRecord before = seen == null ? null : TermContents.recordEvenIfCopied(seen);
-        LeaseRecord record = TermContents.recordEvenIfCopied(found);
+        LeaseRecord before = seen == null ? null : LeaseContents.of(seen).recordEvenIfCopied();
+        LeaseRecord record = LeaseContents.of(found).recordEvenIfCopied();
         seen = found;
         crashes.observe(found, seenAtNs);
         highestKnown = Math.max(highestKnown, found.epoch());
@@ -178,7 +178,7 @@ final class Standby {
     }
 
     private static boolean isFree(LeaseSnapshot found) {
-        return found.epoch() == 0 || (found.record() != null && found.record().released());
+        return LeaseContents.of(found).isFree();
     }
 
     /** A claim that was never renewed doesn't count: the leader before it may still be within its term. */

@@ -2,7 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.ChangeAdvice;
-import io.leasehold.internal.json.TermContents;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
@@ -82,7 +82,7 @@ record ChangeCheck(
     /** Checks that the state is the leader's. The election would notice a wrong one only at the takeover. */
     void checkState(LeaseSettings settings, LeaseStore lease, StateStore state) throws LeaseStoreException {
         LeaseSnapshot found = lease.read();
-        LeaseRecord record = TermContents.recordEvenIfCopied(found);
+        LeaseRecord record = LeaseContents.of(found).recordEvenIfCopied();
         if (record == null || record.state().epoch() == 0) {
             return;
         }

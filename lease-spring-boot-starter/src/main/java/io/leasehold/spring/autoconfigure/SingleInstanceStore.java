@@ -2,7 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.election.UncontestedStore;
-import io.leasehold.internal.json.TermContents;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateStore;
@@ -71,10 +71,11 @@ final class SingleInstanceStore implements UncontestedStore {
 
     /** An older state in a database is right, because the application's rows have gone back with it. */
     private static boolean lacksWritesOf(LeaseSnapshot lease, StateVersion state, boolean isTransactional) {
-        LeaseRecord record = TermContents.recordEvenIfCopied(lease);
+        LeaseContents contents = LeaseContents.of(lease);
+        LeaseRecord record = contents.recordEvenIfCopied();
         boolean isEmpty = state.equals(StateVersion.NONE);
         if (record == null) {
-            return lease.epoch() > 0 && isEmpty;
+            return contents.isDamaged() && isEmpty;
         }
         return state.compareTo(record.state()) < 0 && (isEmpty || !isTransactional);
     }

@@ -2,6 +2,7 @@ package io.leasehold.internal.partition.member;
 
 import io.leasehold.internal.election.CachingLeaseStore;
 import io.leasehold.internal.election.UncontestedStore;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.internal.partition.member.MemberLease.Heartbeat;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
@@ -122,9 +123,10 @@ final class PolledLeaseStore implements CachingLeaseStore, UncontestedStore {
 
     private static Heartbeat heartbeatOf(LeaseSnapshot found) {
         LeaseRecord record = found.record();
+        boolean vacant = LeaseContents.of(found).isFree();
         return record == null
-                ? new Heartbeat(found.epoch(), 0, found.epoch() == 0, StateVersion.NONE)
-                : new Heartbeat(found.epoch(), record.sequence(), record.released(), record.state());
+                ? new Heartbeat(found.epoch(), 0, vacant, StateVersion.NONE)
+                : new Heartbeat(found.epoch(), record.sequence(), vacant, record.state());
     }
 
     @Override

@@ -1,0 +1,66 @@
+package io.leasehold.internal.json;
+
+import io.leasehold.internal.json.Json.UnreadableException;
+import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseSnapshot;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Classifies a snapshot, which can lack its record for several reasons. The reason is encoded in {@link
+ * LeaseSnapshot#contents()}, so that it passes through an application's wrapper of the store. Immutable.
+ *
+ * @param recordEvenIfCopied the record of an original or a copy, and otherwise null. It may be a reason to wait, to
+ *     refuse or to warn, but never to claim earlier
+ */
+public record LeaseContents(Kind kind, @Nullable LeaseRecord recordEvenIfCopied) {
+    /** What the store has found. */
+    public enum Kind {
+        /** There is no term. */
+        MISSING,
+        /** The snapshot has its record. */
+        ORIGINAL,
+        /**
+         * The record names another directory. Either that was copied and may have newer terms, or the writer sees other
+         * inode numbers and may still lead.
+         */
+        COPIED,
+        /** There is a term, but its record can't be parsed. */
+        DAMAGED
+    }
+
+    public static LeaseContents of(LeaseSnapshot lease) {
+        if (lease.epoch() == 0) {
+            return new LeaseContents(Kind.MISSING, null);
+        }
+        if (lease.record() != null) {
+            return new LeaseContents(Kind.ORIGINAL, lease.record());
+        }
+        LeaseRecord copied = parseFile(lease.contents(), lease.epoch());
+        return new LeaseContents(copied == null ? Kind.DAMAGED : Kind.COPIED, copied);
+    }
+
+    /** Whether the lease is missing or released. A copy never counts as released. */
+    public boolean isFree() {
+        return kind == Kind.MISSING
+                || (kind == Kind.ORIGINAL && recordEvenIfCopied != null && recordEvenIfCopied.released());
+    }
+
+    public boolean isDamaged() {
+        return kind == Kind.DAMAGED;
+    }
+
+    /** Encodes the bytes without loss and appends the inode, so that equal texts mean that nothing has changed. */
+    public static String encodeFile(byte[] file, long inode) {
+        return new String(file, StandardCharsets.ISO_8859_1) + " " + inode;
+    }
+
+    private static @Nullable LeaseRecord parseFile(String contents, long epoch) {
+        String file = contents.substring(0, Math.max(0, contents.lastIndexOf(' ')));
+        try {
+            return file.isEmpty() ? null : Json.readLease(file.getBytes(StandardCharsets.ISO_8859_1), epoch);
+        } catch (UnreadableException e) {
+            return null;
+        }
+    }
+}
