@@ -261,19 +261,22 @@ public final class FileLeaseStore implements LeaseStore {
             LeaseRecord record = Json.readLease(contents, epoch, identity);
             return new LeaseSnapshot(id, epoch, text, record, record.ttl());
         } catch (UnreadableException e) {
-            boolean isCopy = parse(contents, epoch) != null;
-            if (isCopy && isOtherDirectory(identity)) {
+            LeaseRecord copied = parse(contents, epoch);
+            if (copied == null) {
+                invalidTerms.damaged(epoch, text, e);
+                return new LeaseSnapshot(id, epoch, text, null, longestTtlBelow(epoch));
+            }
+            if (isOtherDirectory(identity)) {
                 throw new WrongDirectoryException(
                         "The directory was replaced by a copy, and other instances may still use the original",
                         LinkTarget.REMEDY,
                         e);
             }
-            if (isCopy) {
-                invalidTerms.ofOtherInode(epoch, e);
-            } else {
-                invalidTerms.damaged(epoch, text, e);
-            }
-            return new LeaseSnapshot(id, epoch, text, null, longestTtlBelow(epoch));
+            invalidTerms.ofOtherInode(epoch, e);
+            // The writer may still lead, on a mount with other inode numbers.
+            Duration earlier = longestTtlBelow(epoch);
+            Duration ttl = copied.ttl().compareTo(earlier) > 0 ? copied.ttl() : earlier;
+            return new LeaseSnapshot(id, epoch, text, null, ttl);
         }
     }
 

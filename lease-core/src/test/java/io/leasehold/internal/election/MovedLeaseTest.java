@@ -123,6 +123,29 @@ class MovedLeaseTest {
         assertThat(next.lease().state().get("last")).contains("41");
     }
 
+    /** On a mount with other inode numbers, the record of a live leader looks like this copy. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStandbyWithAShorterTtlWaitsForTheLongestTtlInACopy(boolean isOfNewestTerm) throws IOException {
+        LeaseSettings brief =
+                LeaseSettings.builder("orders").ttl(Duration.ofSeconds(5)).build();
+        Contender leader = start("original", null);
+        if (!isOfNewestTerm) {
+            stop(leader);
+            leader = new Contender("successor", brief, lease("original").store(), null, clock);
+        }
+        leader.pass(SETTINGS.renewInterval());
+        assertThat(leader.isHeld()).isTrue();
+        copy("original", "copy");
+
+        Contender standby = new Contender("standby", brief, lease("copy").store(), null, clock);
+        standby.pass(TTL.minusSeconds(1));
+        assertThat(standby.calls).isEmpty();
+        standby.pass(Duration.ofSeconds(1));
+        assertThat(standby.isHeld()).isTrue();
+        assertThat(leader.isHeld()).isFalse();
+    }
+
     @Test
     void theLossCanBeAcceptedInTheCopyWithoutARestart() throws IOException {
         leadAndCopy(true);
