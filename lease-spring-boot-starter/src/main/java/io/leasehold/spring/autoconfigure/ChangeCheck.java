@@ -242,6 +242,7 @@ record ChangeCheck(
         }
     }
 
+    /** Ignores the holder of a copy, so that a leftover copy can't fail a start with another store. */
     private static @Nullable String holderOf(LeaseSnapshot lease) {
         return SingleInstanceStore.liveHolder(lease.record(), Instant.now());
     }

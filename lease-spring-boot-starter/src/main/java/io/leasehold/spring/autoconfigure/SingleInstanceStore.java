@@ -86,7 +86,7 @@ final class SingleInstanceStore implements UncontestedStore {
     }
 
     private void requireNoLiveLeader(LeaseSnapshot found) throws LeaseStoreException {
-        String holder = liveHolder(found.record(), runtime.now());
+        String holder = liveHolder(LeaseContents.of(found).recordEvenIfCopied(), runtime.now());
         if (holder != null) {
             throw new LeaseStoreException("lease.store is none, but " + holder + " holds the lease at "
                     + configured.location() + ". Use the same lease.store, or stop that instance. This instance leads"

@@ -14,6 +14,7 @@ import io.leasehold.spring.support.PartitionedApplication;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -87,15 +88,59 @@ class MovedServiceTest {
         });
     }
 
+    /** On a mount with other inode numbers, the record of a live leader looks like this copy. */
     @Test
-    void aSingleInstanceLeadsAtOnceOnACompleteCopyOfAnUnreleasedLease() throws IOException {
+    void aSingleInstanceWaitsForTheHolderOfACopiedLease(CapturedOutput log) throws IOException {
         commit("41", "file.path=~/old");
         service.copy("old", "new");
-        Path term = service.path("new/term-1.json");
-        Files.writeString(term, Files.readString(term).replace("\"released\":true", "\"released\":false"));
+        setReleased("new/term-1.json", false);
 
-        service.with("store=none", "file.path=~/new")
-                .run(context -> assertThat(lead(context).get("last")).contains("41"));
+        service.with("store=none", "file.path=~/new").run(context -> {
+            LeaderLease lease = context.getBean(LeaderLease.class);
+            await().until(() -> lease.isHeld() || log.getAll().contains("lease.store is none, but"));
+            assertThat(lease.isHeld()).isFalse();
+
+            service.advanceUntilResumedAt("41", context);
+        });
+    }
+
+    @Test
+    void aSingleInstanceWaitsForTheHolderOfCopiedPartitions(CapturedOutput log) throws IOException {
+        service.create("old");
+        service.with("leases.feeds.partitions=1", "file.path=~/old").run(context -> hold(context, 1));
+        service.copy("old", "new");
+        setReleased("new/feeds-0/term-1.json", false);
+
+        service.with("leases.feeds.partitions=1", "file.path=~/new", "store=none")
+                .run(context -> {
+                    Partitions partitions = context.getBean(Partitions.class);
+                    await().until(() ->
+                            !partitions.held().isEmpty() || log.getAll().contains("lease.store is none, but"));
+                    assertThat(partitions.held()).isEmpty();
+
+                    setReleased("new/feeds-0/term-1.json", true);
+                    hold(context, 1);
+                });
+    }
+
+    @Test
+    void anUnreleasedCopyDoesNotFailAStartWithAnotherStore(CapturedOutput log) throws IOException {
+        commit("41", "file.path=~/old");
+        service.copy("old", "new");
+        setReleased("new/term-1.json", false);
+
+        inDatabase("new", PartitionedApplication.newDatabase())
+                .withPropertyValues("lease.store=jdbc")
+                .run(context -> {
+                    assertThat(lead(context).entries()).isEmpty();
+                    await().until(() -> log.getAll().contains("no checkpoints are copied from"));
+                });
+    }
+
+    private void setReleased(String file, boolean released) throws IOException {
+        Path term = service.path(file);
+        String text = Files.readString(term).replace("\"released\":" + !released, "\"released\":" + released);
+        Files.move(Files.writeString(service.path("edited"), text), term, StandardCopyOption.ATOMIC_MOVE);
     }
 
     @Test
