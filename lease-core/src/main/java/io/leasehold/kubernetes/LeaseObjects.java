@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseSpec;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.leasehold.internal.json.Json;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.store.LeaseRecord;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -35,7 +36,7 @@ final class LeaseObjects {
      * The parsed contents of a Lease.
      *
      * @param epoch the higher of the epochs in the spec and in the annotation, and at least 1
-     * @param record the record, or null if the Lease is damaged or inconsistent
+     * @param record the record, or null if the Lease is unclaimed, damaged or inconsistent
      * @param ttl the Lease's ttl, or zero if it has none
      */
     record Reading(long epoch, @Nullable LeaseRecord record, Duration ttl) {}
@@ -71,7 +72,15 @@ final class LeaseObjects {
 
     /** Returns the spec and the annotation as text, so that a write by any library shows as a change. */
     static String contents(Lease lease, KubernetesSerialization serialization) {
-        return serialization.asJson(lease.getSpec()) + "\n" + annotation(lease);
+        String text = serialization.asJson(lease.getSpec()) + "\n" + annotation(lease);
+        return isUnclaimed(lease) ? LeaseContents.encodeUnclaimed(text) : text;
+    }
+
+    /** Each claim writes the annotation and a positive {@code leaseTransitions}, so either is a trace of a term. */
+    private static boolean isUnclaimed(Lease lease) {
+        return annotation(lease) == null
+                && (lease.getSpec() == null || transitions(lease.getSpec()) == 0)
+                && read(lease).record() == null;
     }
 
     private static @Nullable String annotation(Lease lease) {

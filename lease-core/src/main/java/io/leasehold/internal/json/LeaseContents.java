@@ -14,10 +14,18 @@ import org.jspecify.annotations.Nullable;
  *     refuse or to warn, but never to claim earlier
  */
 public record LeaseContents(Kind kind, @Nullable LeaseRecord recordEvenIfCopied) {
+    private static final String UNCLAIMED_START = "unclaimed(";
+    private static final String UNCLAIMED_END = ")";
+
     /** What the store has found. */
     public enum Kind {
         /** There is no term. */
         MISSING,
+        /**
+         * The lease exists, but shows no term, like a Kubernetes Lease from a manifest. It isn't free, because it may
+         * have been cleared under a leader.
+         */
+        UNCLAIMED,
         /** The snapshot has its record. */
         ORIGINAL,
         /**
@@ -36,6 +44,9 @@ public record LeaseContents(Kind kind, @Nullable LeaseRecord recordEvenIfCopied)
         if (lease.record() != null) {
             return new LeaseContents(Kind.ORIGINAL, lease.record());
         }
+        if (lease.contents().startsWith(UNCLAIMED_START) && lease.contents().endsWith(UNCLAIMED_END)) {
+            return new LeaseContents(Kind.UNCLAIMED, null);
+        }
         LeaseRecord copied = parseFile(lease.contents(), lease.epoch());
         return new LeaseContents(copied == null ? Kind.DAMAGED : Kind.COPIED, copied);
     }
@@ -53,6 +64,11 @@ public record LeaseContents(Kind kind, @Nullable LeaseRecord recordEvenIfCopied)
     /** Encodes the bytes without loss and appends the inode, so that equal texts mean that nothing has changed. */
     public static String encodeFile(byte[] file, long inode) {
         return new String(file, StandardCharsets.ISO_8859_1) + " " + inode;
+    }
+
+    /** Marks the contents as {@link Kind#UNCLAIMED}. No file has this form, because its text ends with the inode. */
+    public static String encodeUnclaimed(String contents) {
+        return UNCLAIMED_START + contents + UNCLAIMED_END;
     }
 
     private static @Nullable LeaseRecord parseFile(String contents, long epoch) {

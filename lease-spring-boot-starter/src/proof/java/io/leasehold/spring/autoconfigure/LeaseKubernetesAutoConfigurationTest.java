@@ -3,6 +3,7 @@ package io.leasehold.spring.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -38,6 +39,7 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,6 +50,8 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 class LeaseKubernetesAutoConfigurationTest {
     private static final String NO_SERVER = "http://127.0.0.1:" + Ports.reserve();
@@ -327,6 +331,20 @@ class LeaseKubernetesAutoConfigurationTest {
                     assertThat(analysis.getAction()).contains("a Role with the verb get for " + kind);
                 });
         strict.destroy();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aSingleInstanceReportsNoLossForALeaseFromAManifest(CapturedOutput log) {
+        LeaseBuilder empty =
+                new LeaseBuilder().withNewMetadata().withName("declared").endMetadata();
+        client.resource(empty.build()).create();
+
+        runner.withPropertyValues("lease.name=declared", "lease.store=none", "lease.state.store=kubernetes")
+                .withBean(KubernetesClient.class, server::createClient)
+                .run(context -> assertThat(FileService.lead(context).epoch()).isEqualTo(2));
+
+        assertThat(log).doesNotContain("begins without");
     }
 
     @Test
