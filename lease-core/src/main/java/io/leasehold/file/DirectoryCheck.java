@@ -120,7 +120,8 @@ final class DirectoryCheck {
     /** Requires that a directory without a marker is empty. The error message suggests the given marker contents. */
     void requireEmpty(List<String> names, String marker) throws IOException {
         List<String> others = others(names);
-        if (!others.isEmpty()) {
+        // A listing can miss the marker that another instance has just created, and still show its later files.
+        if (!others.isEmpty() && files.read(path.resolve(EpochDirectory.MARKER), 0) == null) {
             throw new WrongDirectoryException(
                     path + " has no marker, but holds " + others.get(0)
                             + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : ""),

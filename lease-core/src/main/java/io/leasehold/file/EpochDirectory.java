@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * A directory with one file per epoch. Its <em>directory marker</em>, {@code marker.json}, names the lease and says
  * whether the directory holds the lease or its state.
  *
- * <p>No file has two writers: an epoch's file is created exclusively, and only its creator replaces it. Listings and
+ * <p>No epoch's file has two writers: it is created exclusively, and only its creator replaces it. Listings and
  * the contents of these files are never cached.
  */
 final class EpochDirectory {
@@ -53,6 +54,7 @@ final class EpochDirectory {
     private final FileOperations files;
     private final WholeFiles whole;
     private final TermNames termNames;
+    private final TermListing listing;
     private final LinkTarget target;
     private final boolean ofPartition;
     private volatile @Nullable KnownMarker knownMarker;
@@ -70,6 +72,7 @@ final class EpochDirectory {
         this.files = files;
         this.whole = new WholeFiles(path, files);
         this.termNames = new TermNames(path);
+        this.listing = new TermListing(path, files);
         this.target = new LinkTarget(path, files);
     }
 
@@ -82,7 +85,7 @@ final class EpochDirectory {
     }
 
     MixedDirectory mixed() {
-        return new MixedDirectory(path, files, termNames);
+        return new MixedDirectory(path, files, termNames, listing);
     }
 
     Optional<MemberDirectories> members() {
@@ -128,12 +131,27 @@ final class EpochDirectory {
 
     /** Lists the epochs that have a file. Throws {@link NoSuchFileException} if the directory is missing. */
     NavigableSet<Long> epochs() throws IOException {
-        return withoutStrayEpochs(termNames.select(files.list(path)));
+        return withoutStrayEpochs(termNames.select(listing.names()));
     }
 
-    /** Like {@link #epochs()}, but doesn't retry after a stale file handle. */
-    NavigableSet<Long> epochsOnce() throws IOException {
-        return withoutStrayEpochs(termNames.select(files.withoutReopening().list(path)));
+    /** Like {@link #epochs()}, for the leader of an epoch. Restores its witness if that was deleted. */
+    NavigableSet<Long> epochsAsLeader(long own) throws IOException {
+        List<String> names = namesAsLeader(files, own);
+        NavigableSet<Long> epochs = withoutStrayEpochs(termNames.select(names));
+        if (highest(epochs) == own && !names.contains(TermListing.witnessOf(file(own)))) {
+            createWitness(own);
+        }
+        return epochs;
+    }
+
+    /** Like {@link #epochsAsLeader}, but writes nothing, and doesn't retry after a stale file handle. */
+    NavigableSet<Long> epochsOnce(long own) throws IOException {
+        return withoutStrayEpochs(termNames.select(namesAsLeader(files.withoutReopening(), own)));
+    }
+
+    /** A listed successor ends the term even if no file can be read. */
+    private List<String> namesAsLeader(FileOperations reader, long own) throws IOException {
+        return listing.names(reader, partial -> highest(withoutStrayEpochs(termNames.inKnownFormat(partial))) > own);
     }
 
     private NavigableSet<Long> withoutStrayEpochs(NavigableSet<Long> epochs) {
@@ -175,11 +193,16 @@ final class EpochDirectory {
     /** Creates an epoch's file. Returns false if another process has created it, and throws if that is unknown. */
     boolean create(long epoch, byte[] contents) throws IOException {
         mixed().seal();
+        createWitness(epoch);
         boolean created = whole.create(epoch, file(epoch), contents);
         if (created) {
             files.sync(path);
         }
         return created;
+    }
+
+    void createWitness(long epoch) throws IOException {
+        listing.createWitness(file(epoch));
     }
 
     /** Replaces an epoch's file atomically. A power failure can restore the old contents. */
@@ -193,16 +216,25 @@ final class EpochDirectory {
         files.sync(path);
     }
 
-    void delete(long epoch) throws IOException {
-        files.delete(file(epoch));
-    }
-
-    /** Deletes the temporary files that crashed processes have left, up to and including the given epoch. */
-    void deleteTemporariesUpTo(long epoch) throws IOException {
+    /**
+     * Deletes files below the caller's own epoch. Skips those that can't be deleted.
+     *
+     * @param terms the epochs to delete
+     * @param witnessesUpTo includes witnesses without a term, which the clean-up of an older release leaves
+     * @param temporariesUpTo for the temporary files of crashed processes
+     */
+    void cleanUp(long own, List<Long> terms, long witnessesUpTo, long temporariesUpTo) throws IOException {
+        List<Path> obsolete = new ArrayList<>(terms.stream().map(this::file).toList());
         for (String name : files.list(path)) {
-            if (WholeFiles.isTemporaryUpTo(epoch, name)) {
-                files.delete(path.resolve(name));
+            if (WholeFiles.isTemporaryUpTo(temporariesUpTo, name)) {
+                whole.discard(path.resolve(name));
+            } else if (TermListing.isWitnessUpTo(witnessesUpTo, name)) {
+                obsolete.add(path.resolve(name));
             }
+        }
+        if (!obsolete.isEmpty()) {
+            listing.announceCleanUp(own);
+            obsolete.forEach(whole::discard);
         }
     }
 
@@ -284,7 +316,7 @@ final class EpochDirectory {
             files.createDirectory(path);
             syncParent(path);
         }
-        List<String> names = files.list(path);
+        List<String> names = listing.names();
         if (names.contains(MARKER)) {
             return;
         }

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
@@ -222,7 +224,7 @@ public final class FileLeaseStore implements LeaseStore {
         directory.replace(next.epoch(), Json.write(next, identity));
         WriteOutcome outcome;
         try {
-            outcome = outcome(expected, next.epoch(), directory.epochs());
+            outcome = outcome(expected, next.epoch(), directory.epochsAsLeader(next.epoch()));
         } catch (IOException e) {
             LOG.debug("{} could not be listed after a renew", directory.path(), e);
             return WriteOutcome.UNVERIFIED;
@@ -314,12 +316,13 @@ public final class FileLeaseStore implements LeaseStore {
     private void cleanUp(LeaseRecord newest) {
         long upTo = newest.epoch() - KEPT_EPOCHS;
         try {
+            List<Long> readable = new ArrayList<>();
             for (long old : directory.epochs().headSet(upTo, true)) {
                 if (readLeniently(old) != null) {
-                    directory.delete(old);
+                    readable.add(old);
                 }
             }
-            directory.deleteTemporariesUpTo(upTo);
+            directory.cleanUp(newest.epoch(), readable, upTo, upTo);
         } catch (IOException e) {
             LOG.debug("Old epochs in {} could not be deleted", directory.path(), e);
         }

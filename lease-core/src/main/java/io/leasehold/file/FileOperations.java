@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 interface FileOperations {
 
-    /** Lists the names in a directory. Throws {@link java.nio.file.NoSuchFileException} if the directory is missing. */
+    /**
+     * Lists the names in a directory. Throws {@link java.nio.file.NoSuchFileException} if the directory is missing. May
+     * omit an entry that is added, replaced or removed meanwhile, so use {@link TermListing} to find terms.
+     */
     List<String> list(Path directory) throws IOException;
 
     /** Reads at most {@code limit} bytes of a file. Returns null if the file is missing. */
@@ -21,6 +24,11 @@ interface FileOperations {
 
     /** Creates a file that must not exist, writes it and syncs it. */
     void create(Path file, byte[] contents) throws IOException;
+
+    /** Like {@link #create}, for contents that needn't survive a power failure. */
+    default void createUnsynced(Path file, byte[] contents) throws IOException {
+        create(file, contents);
+    }
 
     /** Creates a hard link to an existing file. Fails if the name is taken. */
     void link(Path name, Path existing) throws IOException;

@@ -148,7 +148,7 @@ final class FileSession implements StateSession {
         String id;
         try {
             directory.replaceDurably(epoch, contents);
-            epochs = directory.epochs();
+            epochs = directory.epochsAsLeader(epoch);
             id = store.markerId();
             requireSameDirectory();
         } catch (IOException e) {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -120,10 +121,12 @@ public final class FileStateStore implements StateStore {
                                 + directory.path().resolve(EpochDirectory.MARKER) + ".");
             }
             directory.mixed().requireNoNewerState(id, highest, largestState + RESERVED_BYTES);
-            StateVersion newest =
-                    highest == 0 ? StateVersion.NONE : newestUpTo(highest).version();
+            // A successor may have deleted the listed segments by now, so include its own.
+            StateVersion newest = highest == 0
+                    ? StateVersion.NONE
+                    : newestUpTo(Long.MAX_VALUE).version();
             newestSeen.accumulateAndGet(newest, BinaryOperator.maxBy(StateVersion::compareTo));
-            return new StateHead(highest, id, newest);
+            return new StateHead(Math.max(highest, newest.epoch()), id, newest);
         } catch (NoSuchFileException e) {
             return headOfMissingDirectory(e);
         } catch (IOException e) {
@@ -145,7 +148,9 @@ public final class FileStateStore implements StateStore {
                 throw new StateFenceException(location(), epoch, highest);
             }
             Segment unseeded = new Segment(leaseId, holder, epoch, 0, false, Map.of());
-            if (highest < epoch && !directory.create(epoch, Json.write(unseeded))) {
+            if (highest == epoch) {
+                directory.createWitness(epoch);
+            } else if (!directory.create(epoch, Json.write(unseeded))) {
                 throw new StateFenceException(location(), epoch, epoch);
             }
             Map<String, String> entries = own != null && own.seeded() ? entries(own) : inherited(epoch, seen);
@@ -295,18 +300,12 @@ public final class FileStateStore implements StateStore {
     void cleanUp(long epoch) {
         try {
             NavigableSet<Long> lower = directory.epochs().headSet(epoch, false);
-            lower.descendingSet().stream().skip(KEPT_SEGMENTS).forEach(this::delete);
-            directory.deleteTemporariesUpTo(epoch - 1);
+            List<Long> old = lower.descendingSet().stream().skip(KEPT_SEGMENTS).toList();
+            long lowestKept =
+                    lower.descendingSet().stream().limit(KEPT_SEGMENTS).reduce(epoch, Math::min);
+            directory.cleanUp(epoch, old, lowestKept - 1, epoch - 1);
         } catch (IOException e) {
             LOG.debug("Old segments in {} could not be deleted", directory.path(), e);
-        }
-    }
-
-    private void delete(long epoch) {
-        try {
-            directory.delete(epoch);
-        } catch (IOException e) {
-            LOG.debug("{} could not be deleted", directory.file(epoch), e);
         }
     }
 
@@ -321,7 +320,7 @@ public final class FileStateStore implements StateStore {
      */
     RuntimeException fencedOr(long epoch, StateStoreException failure) {
         try {
-            long highest = EpochDirectory.highest(directory.epochs());
+            long highest = EpochDirectory.highest(directory.epochsAsLeader(epoch));
             if (highest > epoch) {
                 StateFenceException fence = new StateFenceException(location(), epoch, highest);
                 fence.addSuppressed(failure);

@@ -60,9 +60,14 @@ record MemberDirectories(Path first, Path inside, FileOperations files) {
         return OptionalInt.of(highest);
     }
 
+    private static boolean hasTerm(List<String> names) {
+        return names.stream().anyMatch(TermNames::isTerm);
+    }
+
+    /** A plain listing is cheaper, and can prove a term, but not its absence. */
     private boolean hasTerm(Path lease) throws IOException {
         try {
-            return files.list(lease).stream().anyMatch(TermNames::isTerm);
+            return hasTerm(files.list(lease)) || hasTerm(new TermListing(lease, files).names());
         } catch (NoSuchFileException | NotDirectoryException e) {
             return false;
         }

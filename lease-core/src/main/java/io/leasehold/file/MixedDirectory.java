@@ -33,11 +33,13 @@ final class MixedDirectory {
     private final Path path;
     private final FileOperations files;
     private final TermNames names;
+    private final TermListing listing;
 
-    MixedDirectory(Path path, FileOperations files, TermNames names) {
+    MixedDirectory(Path path, FileOperations files, TermNames names, TermListing listing) {
         this.path = path;
         this.files = files;
         this.names = names;
+        this.listing = listing;
     }
 
     static void warn(Path path, long oldEpoch) {
@@ -108,7 +110,7 @@ final class MixedDirectory {
         if (!names.areMixed()) {
             return null;
         }
-        NavigableSet<Long> epochs = TermNames.epochs(TermNames.FORMAT_1, files.list(path));
+        NavigableSet<Long> epochs = TermNames.epochs(TermNames.FORMAT_1, listing.names());
         for (long epoch : epochs.subSet(floor, false, SEAL, false).descendingSet()) {
             byte[] contents = files.read(oldFile(epoch), limit);
             try {

@@ -16,7 +16,7 @@ record OwnTermRead(Finding finding, @Nullable IOException failure) {
     static OwnTermRead of(EpochDirectory directory, LeaseRecord own, int limit) {
         IOException listingFailure = null;
         try {
-            if (EpochDirectory.highest(directory.epochsOnce()) > own.epoch()) {
+            if (EpochDirectory.highest(directory.epochsOnce(own.epoch())) > own.epoch()) {
                 return new OwnTermRead(Finding.OTHER, null);
             }
         } catch (IOException e) {

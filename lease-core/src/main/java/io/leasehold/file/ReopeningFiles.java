@@ -86,6 +86,11 @@ final class ReopeningFiles implements FileOperations {
     }
 
     @Override
+    public void createUnsynced(Path file, byte[] contents) throws IOException {
+        files.createUnsynced(file, contents);
+    }
+
+    @Override
     public void link(Path name, Path existing) throws IOException {
         files.link(name, existing);
     }

@@ -78,6 +78,15 @@ final class SystemFiles implements FileOperations {
 
     @Override
     public void create(Path file, byte[] contents) throws IOException {
+        write(file, contents, true);
+    }
+
+    @Override
+    public void createUnsynced(Path file, byte[] contents) throws IOException {
+        write(file, contents, false);
+    }
+
+    private void write(Path file, byte[] contents, boolean sync) throws IOException {
         Set<StandardOpenOption> createNew = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         try (FileChannel channel = FileChannel.open(file, createNew, attribute(fileMode))) {
             ByteBuffer buffer = ByteBuffer.wrap(contents);
@@ -87,7 +96,9 @@ final class SystemFiles implements FileOperations {
             if (fileMode.contains(PosixFilePermission.GROUP_WRITE)) {
                 shareFile(file);
             }
-            channel.force(true);
+            if (sync) {
+                channel.force(true);
+            }
         }
     }
 

@@ -29,12 +29,22 @@ final class TermNames {
     }
 
     static boolean isTerm(String name) {
-        return epoch(FORMAT_2, name) > 0 || epoch(FORMAT_1, name) > 0;
+        return epoch(name) > 0;
+    }
+
+    /** The epoch in a term's name of either format; 0 for any other name. */
+    static long epoch(String name) {
+        return Math.max(epoch(FORMAT_2, name), epoch(FORMAT_1, name));
     }
 
     /** The file of an epoch, in the format of the last listing that had a term. */
     Path file(long epoch) {
         return directory.resolve((layout == Layout.FORMAT_1 ? "" : "term-") + epoch + ".json");
+    }
+
+    /** The epochs of a partial listing, which can't decide the format. */
+    NavigableSet<Long> inKnownFormat(List<String> listing) {
+        return epochs(layout == Layout.FORMAT_1 ? FORMAT_1 : FORMAT_2, listing);
     }
 
     /** Whether the last listing had terms in both formats. See {@link MixedDirectory}. */
@@ -80,6 +90,10 @@ final class TermNames {
     }
 
     private static long epoch(Pattern format, String name) {
+        if (name.startsWith(".")) {
+            // Saves a match for each witness.
+            return 0;
+        }
         Matcher matcher = format.matcher(name);
         try {
             return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;

@@ -56,6 +56,18 @@ final class WholeFiles {
         }
     }
 
+    /** Replaces a file for which neither a late rename nor a power failure matters. */
+    void replaceUnsynced(long epoch, Path name, byte[] contents) throws IOException {
+        Path temporary = temporary(epoch);
+        try {
+            files.createUnsynced(temporary, contents);
+            files.move(temporary, name);
+        } catch (IOException e) {
+            discard(temporary);
+            throw e;
+        }
+    }
+
     /**
      * Creates a file by linking a complete temporary file. Returns false if another writer has created the file.
      *
@@ -106,13 +118,13 @@ final class WholeFiles {
         return directory.resolve("." + epoch + "." + UUID.randomUUID() + ".tmp");
     }
 
-    /** Tries to delete a temporary file. Its name is never reused, and a later cleanup deletes it if this fails. */
-    private boolean discard(Path temporary) {
+    /** Tries to delete a file that is no longer needed. A later clean-up deletes it if this fails. */
+    boolean discard(Path file) {
         try {
-            files.delete(temporary);
+            files.delete(file);
             return true;
         } catch (IOException e) {
-            LOG.debug("{} could not be deleted", temporary, e);
+            LOG.debug("{} could not be deleted", file, e);
             return false;
         }
     }

@@ -8,9 +8,14 @@ import io.leasehold.internal.json.Json.Marker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Turns each file operation of a process into a {@link FileRequest}, which the test answers. */
+/**
+ * Turns each file operation of a process into a {@link FileRequest}, which the test answers. A listing is one request,
+ * and so is atomic. Witnesses and the clean-up stamp would then only multiply the states, so they aren't stored: each
+ * term appears with its witness. {@link SimulatedFiles} has the listings that need them.
+ */
 public final class RequestedFiles implements FileOperations {
     /** Answers the requests. */
     public interface Answering {
@@ -50,12 +55,18 @@ public final class RequestedFiles implements FileOperations {
 
     @Override
     public List<String> list(Path directory) throws IOException {
-        return ask(Operation.LIST, directory, null, "", 0).names();
+        return ask(Operation.LIST, directory, null, "", 0).names().stream()
+                .flatMap(name -> TermNames.isTerm(name)
+                        ? Stream.of(name, TermListing.witnessOf(Path.of(name)))
+                        : Stream.of(name))
+                .toList();
     }
 
     @Override
     public byte @Nullable [] read(Path file, int limit) throws IOException {
-        String text = ask(Operation.READ, file, null, "", limit).text();
+        String text = file.endsWith(TermListing.STAMP)
+                ? null
+                : ask(Operation.READ, file, null, "", limit).text();
         return text == null ? null : FileRequest.bytes(text);
     }
 
@@ -65,13 +76,18 @@ public final class RequestedFiles implements FileOperations {
     }
 
     @Override
+    public void createUnsynced(Path file, byte[] contents) {}
+
+    @Override
     public void link(Path name, Path existing) throws IOException {
         ask(Operation.LINK, name, existing, "", 0);
     }
 
     @Override
     public void move(Path from, Path to) throws IOException {
-        ask(Operation.MOVE, to, from, "", 0);
+        if (!to.endsWith(TermListing.STAMP)) {
+            ask(Operation.MOVE, to, from, "", 0);
+        }
     }
 
     @Override

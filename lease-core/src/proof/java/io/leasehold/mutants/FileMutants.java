@@ -15,8 +15,8 @@ final class FileMutants {
                         Rule.ONE_HOLDER,
                         Mutant.edit(
                                 "file/FileLeaseStore.java",
-                                "outcome = outcome(expected, next.epoch(), directory.epochs());",
-                                "outcome = expected.epoch() < 0 ? outcome(expected, next.epoch(), directory.epochs()) : WriteOutcome.CONFIRMED;"),
+                                "outcome = outcome(expected, next.epoch(), directory.epochsAsLeader(next.epoch()));",
+                                "outcome = expected.epoch() < 0 ? outcome(expected, next.epoch(), directory.epochsAsLeader(next.epoch())) : WriteOutcome.CONFIRMED;"),
                         Mutant.A_LATE_RENEW_COUNTS),
                 Mutant.simulated(
                         "THE_PREDECESSOR_IS_NOT_READ_AGAIN",
@@ -65,8 +65,8 @@ final class FileMutants {
                         Rule.COMMITS_ARE_KEPT,
                         Mutant.edit(
                                 "file/FileSession.java",
-                                "directory.replaceDurably(epoch, contents); epochs = directory.epochs();",
-                                "epochs = directory.epochs(); directory.replaceDurably(epoch, contents);")),
+                                "directory.replaceDurably(epoch, contents); epochs = directory.epochsAsLeader(epoch);",
+                                "epochs = directory.epochsAsLeader(epoch); directory.replaceDurably(epoch, contents);")),
                 Mutant.simulated(
                         "OLD_SEGMENTS_ARE_DELETED_BEFORE_THE_OPEN_HAS_LISTED",
                         Rule.COMMITS_ARE_KEPT,

@@ -90,7 +90,8 @@ class ClaimFaultsTest {
         files.inject(calls(Operation.LINK, "term-2.json"), Fault.FAILS);
         assertThatThrownBy(() -> store.replace(observed, own)).isInstanceOf(LeaseStoreException.class);
         assertThat(files.trace()).doesNotContain("CREATE term-2.json");
-        assertThat(directory.names()).containsExactly(EpochDirectory.MARKER, "term-1.json");
+        assertThat(directory.names())
+                .containsExactly(".term-1.json.witness", ".term-2.json.witness", EpochDirectory.MARKER, "term-1.json");
     }
 
     @Test

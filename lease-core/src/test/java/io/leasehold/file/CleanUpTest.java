@@ -58,8 +58,11 @@ class CleanUpTest {
     void epochsFarBelowAreDeleted() throws Exception {
         leave(1);
         leave(HIGHEST - 128);
+        lease.write(".term-1.json.witness", "");
+        lease.write(".term-2.json.witness", "");
         claimAndRenew();
-        assertThat(lease.names()).containsExactly(EpochDirectory.MARKER, "term-1000.json");
+        assertThat(lease.names())
+                .containsExactly(".clean-up", ".term-1000.json.witness", EpochDirectory.MARKER, "term-1000.json");
     }
 
     @Test
@@ -95,7 +98,9 @@ class CleanUpTest {
         }
         FileLeaseStore store = lease.leaseStore(files);
         assertThat(store.replace(store.read(), claim("a", HIGHEST))).isEqualTo(WriteOutcome.CONFIRMED);
-        assertThat(lease.names()).hasSize(128 + 1).contains("term-873.json", "term-1000.json");
+        assertThat(lease.names())
+                .hasSize(128 + 3)
+                .contains(".clean-up", ".term-1000.json.witness", "term-873.json", "term-1000.json");
     }
 
     @Test
@@ -122,6 +127,7 @@ class CleanUpTest {
         claimAndRenew();
         assertThat(lease.names())
                 .containsExactlyInAnyOrder(
+                        ".term-1000.json.witness",
                         ".873" + random,
                         ".1000" + random,
                         ".3.notes.tmp",
@@ -151,7 +157,16 @@ class CleanUpTest {
         for (long epoch = 1; epoch <= 6; epoch++) {
             lead(epoch);
         }
-        assertThat(state.names()).containsExactly("marker.json", "term-4.json", "term-5.json", "term-6.json");
+        assertThat(state.names())
+                .containsExactly(
+                        ".clean-up",
+                        ".term-4.json.witness",
+                        ".term-5.json.witness",
+                        ".term-6.json.witness",
+                        "marker.json",
+                        "term-4.json",
+                        "term-5.json",
+                        "term-6.json");
     }
 
     @Test
@@ -160,7 +175,16 @@ class CleanUpTest {
         for (long epoch = 2; epoch <= 17; epoch++) {
             state.stateStore().open(epoch, "a", "id");
         }
-        assertThat(state.names()).containsExactly("marker.json", "term-15.json", "term-16.json", "term-17.json");
+        assertThat(state.names())
+                .containsExactly(
+                        ".clean-up",
+                        ".term-15.json.witness",
+                        ".term-16.json.witness",
+                        ".term-17.json.witness",
+                        "marker.json",
+                        "term-15.json",
+                        "term-16.json",
+                        "term-17.json");
         assertThat(state.stateStore().snapshot()).isEqualTo(Map.of("orders", "1"));
     }
 
@@ -182,7 +206,14 @@ class CleanUpTest {
         state.write(".1" + random, "");
         state.write(".2" + random, "");
         lead(2);
-        assertThat(state.names()).containsExactly(".2" + random, "marker.json", "term-1.json", "term-2.json");
+        assertThat(state.names())
+                .containsExactly(
+                        ".2" + random,
+                        ".term-1.json.witness",
+                        ".term-2.json.witness",
+                        "marker.json",
+                        "term-1.json",
+                        "term-2.json");
     }
 
     @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The fence holds at whatever step one process is paused while another goes on. */
 class FenceInterleavingTest {
     /** An upper bound for the operations of an open. */
-    private static final int OPERATIONS = 18;
+    private static final int OPERATIONS = 22;
 
     @TempDir
     Path temporary;

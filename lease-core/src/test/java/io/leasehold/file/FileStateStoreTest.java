@@ -101,7 +101,15 @@ class FileStateStoreTest {
                 firstMember().partition(0).orElseThrow().open(epoch, "a", "orders");
             }
             assertThat(new TestDirectory(parent.resolve("orders#partitions/0")).names())
-                    .containsExactly("marker.json", "term-30.json", "term-40.json", "term-50.json");
+                    .containsExactly(
+                            ".clean-up",
+                            ".term-30.json.witness",
+                            ".term-40.json.witness",
+                            ".term-50.json.witness",
+                            "marker.json",
+                            "term-30.json",
+                            "term-40.json",
+                            "term-50.json");
         }
     }
 }

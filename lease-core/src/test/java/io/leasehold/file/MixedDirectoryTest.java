@@ -38,7 +38,15 @@ class MixedDirectoryTest {
             assertThat(store.replace(store.read(), LeaseRecords.claim("b", 2))).isEqualTo(WriteOutcome.CONFIRMED);
             assertThat(log.warnings()).singleElement().asString().contains("7.json", "older-releases.md");
         }
-        assertThat(directory.names()).containsExactly("7.json", SEAL, "marker.json", "term-1.json", "term-2.json");
+        assertThat(directory.names())
+                .containsExactly(
+                        ".term-1.json.witness",
+                        ".term-2.json.witness",
+                        "7.json",
+                        SEAL,
+                        "marker.json",
+                        "term-1.json",
+                        "term-2.json");
     }
 
     @ParameterizedTest

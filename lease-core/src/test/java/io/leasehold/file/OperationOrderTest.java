@@ -36,6 +36,7 @@ class OperationOrderTest {
                         "CREATE_DIRECTORY lease",
                         "SYNC " + temporary.getFileName(),
                         "LIST lease",
+                        "READ .clean-up",
                         "CREATE .0.tmp",
                         "LINK marker.json",
                         "DELETE .0.tmp",
@@ -52,11 +53,13 @@ class OperationOrderTest {
         assertThat(store.replace(observed, claim("b", 2))).isEqualTo(WriteOutcome.CONFIRMED);
         assertThat(files.trace())
                 .containsExactly(
+                        "CREATE .term-2.json.witness",
                         "CREATE .2.tmp",
                         "LINK term-2.json",
                         "DELETE .2.tmp",
                         "SYNC lease",
                         "LIST lease",
+                        "READ .clean-up",
                         "READ term-1.json",
                         "READ marker.json");
     }
@@ -73,10 +76,12 @@ class OperationOrderTest {
         assertThat(files.trace())
                 .containsExactly(
                         "LIST lease",
+                        "READ .clean-up",
                         "READ term-1.json",
                         "CREATE .1.tmp",
                         "MOVE term-1.json",
                         "LIST lease",
+                        "READ .clean-up",
                         "READ marker.json");
     }
 
@@ -91,16 +96,20 @@ class OperationOrderTest {
                 .containsExactly(
                         "READ marker.json",
                         "LIST state",
+                        "READ .clean-up",
+                        "CREATE .term-2.json.witness",
                         "CREATE .2.tmp",
                         "LINK term-2.json",
                         "DELETE .2.tmp",
                         "SYNC state",
                         "LIST state",
+                        "READ .clean-up",
                         "READ term-1.json",
                         "CREATE .2.tmp",
                         "MOVE term-2.json",
                         "SYNC state",
                         "LIST state",
+                        "READ .clean-up",
                         "READ marker.json");
     }
 
@@ -116,6 +125,7 @@ class OperationOrderTest {
                         "MOVE term-1.json",
                         "SYNC state",
                         "LIST state",
+                        "READ .clean-up",
                         "READ marker.json");
     }
 }

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file system in memory that several simulated hosts share. Every method is one atomic operation, and all hosts see
  * its effect at once. A power failure can lose unsynced changes. Listings are in the order of creation, so that random
- * names change nothing.
+ * names change nothing. A host's listing isn't atomic: see {@link OpenListing}.
  */
 public final class SimulatedDisk {
     /** The epoch files of a directory at some moment. */
@@ -47,6 +48,7 @@ public final class SimulatedDisk {
         private static final AtomicLong FOLDERS = new AtomicLong(1_000_000_000_000L);
 
         private final long identity = FOLDERS.incrementAndGet();
+        private final List<String> additions = new ArrayList<>();
         private Map<String, Node> now = new LinkedHashMap<>();
         private Map<String, Node> synced = new LinkedHashMap<>();
         private @Nullable Map<String, Node> hidden;
@@ -258,6 +260,12 @@ public final class SimulatedDisk {
         return folder.hidden == null ? folder.identity : -folder.identity;
     }
 
+    OpenListing open(Path directory) throws IOException {
+        Folder folder = folder(directory);
+        return new OpenListing(folder.now, folder.additions);
+    }
+
+    /** A listing during which nothing changes. */
     List<String> list(Path directory) throws IOException {
         return List.copyOf(folder(directory).now.keySet());
     }
@@ -274,6 +282,7 @@ public final class SimulatedDisk {
         if (folder(parent(file)).now.putIfAbsent(name(file), node) != null) {
             throw new FileAlreadyExistsException(file.toString());
         }
+        folder(parent(file)).additions.add(name(file));
         return contents -> node.contents = contents;
     }
 
@@ -284,6 +293,7 @@ public final class SimulatedDisk {
             throw new FileAlreadyExistsException(name.toString());
         }
         folder.now.put(name(name), node);
+        folder.additions.add(name(name));
     }
 
     void move(Path from, Path to) throws IOException {
@@ -291,6 +301,7 @@ public final class SimulatedDisk {
         Folder target = folder(parent(to));
         folder(parent(from)).now.remove(name(from));
         target.now.put(name(to), node);
+        target.additions.add(name(to));
     }
 
     void sync(Path directory) throws IOException {
@@ -306,7 +317,10 @@ public final class SimulatedDisk {
     }
 
     void createDirectory(Path directory) throws IOException {
-        folder(parent(directory)).now.putIfAbsent(name(directory), new Folder());
+        Folder above = folder(parent(directory));
+        if (above.now.putIfAbsent(name(directory), new Folder()) == null) {
+            above.additions.add(name(directory));
+        }
     }
 
     private Node existing(Path file) throws IOException {

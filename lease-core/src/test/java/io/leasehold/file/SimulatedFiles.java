@@ -44,6 +44,14 @@ public final class SimulatedFiles implements FileOperations {
         /** Called after an operation that succeeded, or in the middle of one; may pause. */
         void after(Operation operation, Path path);
 
+        /** Called between the start and the end of a listing; may pause. */
+        default void duringListing(Path directory) {}
+
+        /** Whether a listing has an entry that was added, replaced or removed while it ran. */
+        default boolean listsChangedEntry(String name) {
+            return false;
+        }
+
         /** Takes an operation that was reported as failed, to be run later or never. */
         void later(Runnable operation);
 
@@ -90,7 +98,9 @@ public final class SimulatedFiles implements FileOperations {
         Outcome outcome = conditions.before(Operation.LIST, directory);
         requireSuccess(outcome, Operation.LIST, directory);
         StaleView view = conditions.view();
-        List<String> names = view == null ? disk.list(directory) : view.list(directory);
+        OpenListing listing = view == null ? disk.open(directory) : view.open(directory);
+        conditions.duringListing(directory);
+        List<String> names = listing.finish(conditions::listsChangedEntry);
         conditions.after(Operation.LIST, directory);
         return names;
     }

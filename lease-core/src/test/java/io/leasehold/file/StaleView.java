@@ -2,6 +2,7 @@ package io.leasehold.file;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class StaleView {
     private final SimulatedDisk disk;
     private final Map<Path, Map<String, byte[]>> directories = new HashMap<>();
+    private final Map<Path, List<String>> additions = new HashMap<>();
 
     /** A view in which nothing is stale. */
     public StaleView(SimulatedDisk disk) {
@@ -43,9 +45,13 @@ public final class StaleView {
         return directories.containsKey(directory);
     }
 
-    List<String> list(Path directory) throws IOException {
+    OpenListing open(Path directory) throws IOException {
         Map<String, byte[]> files = directories.get(directory);
-        return files == null ? disk.list(directory) : List.copyOf(files.keySet());
+        return files == null ? disk.open(directory) : new OpenListing(files, additions(directory));
+    }
+
+    private List<String> additions(Path directory) {
+        return additions.computeIfAbsent(directory, unused -> new ArrayList<>());
     }
 
     byte @Nullable [] read(Path file, int limit) {
@@ -68,6 +74,7 @@ public final class StaleView {
             files.remove(name(file));
         } else {
             files.put(name(file), contents);
+            additions(parent(file)).add(name(file));
         }
     }
 

@@ -196,7 +196,13 @@ class StateFaultsTest {
         directory.stateStore().open(3, "b", "id");
         assertThatThrownBy(() -> directory.stateStore(files).open(2, "a", "id"))
                 .isInstanceOf(StateFenceException.class);
-        assertThat(directory.names()).containsExactly(EpochDirectory.MARKER, "term-1.json", "term-3.json");
+        assertThat(directory.names())
+                .containsExactly(
+                        ".term-1.json.witness",
+                        ".term-3.json.witness",
+                        EpochDirectory.MARKER,
+                        "term-1.json",
+                        "term-3.json");
         assertThat(files.calls()).extracting(FaultyFiles.Call::operation).containsOnly(Operation.LIST, Operation.READ);
     }
 

@@ -54,6 +54,16 @@ final class HostConditions implements SimulatedFiles.Conditions {
         }
     }
 
+    @Override
+    public void duringListing(Path directory) {
+        process.pause();
+    }
+
+    @Override
+    public boolean listsChangedEntry(String name) {
+        return random().nextInt(4) == 0;
+    }
+
     private Outcome outcome(Operation operation) {
         Trouble trouble = host.trouble();
         return switch (operation) {
