@@ -84,12 +84,28 @@ final class FileSession implements StateSession {
 
     @Override
     public void verify() {
-        if (!isAsWritten()) {
+        if (isAsWritten()) {
+            requireNoSuccessor();
+        } else {
             write(segment(last), last, false);
         }
         if (!cleanedUp) {
             cleanedUp = true;
             store.cleanUp(epoch);
+        }
+    }
+
+    private void requireNoSuccessor() {
+        try {
+            requireNotSealedBy(EpochDirectory.highest(directory.epochsAsLeader(epoch)));
+        } catch (IOException e) {
+            throw store.failure("could not be read", e);
+        }
+    }
+
+    private void requireNotSealedBy(long highest) {
+        if (highest > epoch) {
+            throw new StateFenceException(store.location(), epoch, highest);
         }
     }
 
@@ -155,9 +171,7 @@ final class FileSession implements StateSession {
             throw store.fencedOr(epoch, store.failure("may or may not have been written", e));
         }
         long highest = EpochDirectory.highest(epochs);
-        if (highest > epoch) {
-            throw new StateFenceException(store.location(), epoch, highest);
-        }
+        requireNotSealedBy(highest);
         if (highest < epoch || !leaseId.equals(id)) {
             throw new StateStoreException("The state at " + directory.path()
                     + " is missing after a write; its directory may have been emptied or unmounted");

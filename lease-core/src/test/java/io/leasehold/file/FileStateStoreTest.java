@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.state.PartitionStateContract;
+import io.leasehold.state.StateFenceException;
+import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreContract;
+import io.leasehold.state.StateStoreException;
 import io.leasehold.state.StateStoreRaceContract;
 import io.leasehold.store.LeaseConfigurationException;
 import java.nio.file.Files;
@@ -21,6 +24,25 @@ class FileStateStoreTest {
 
     private StateStore open() {
         return FileStores.state(parent.resolve("state"), "orders", FileStores.Options.DEFAULTS);
+    }
+
+    @Test
+    void aVerificationIsFencedAfterAHigherEpochHasOpened() {
+        StateSession replaced = open().open(1, "a", "id");
+        replaced.verify();
+        StateSession successor = open().open(3, "b", "id");
+        assertThatThrownBy(replaced::verify).isInstanceOf(StateFenceException.class);
+        successor.verify();
+    }
+
+    @Test
+    void aVerificationThatCannotListFailsWithoutFencingTheTerm() {
+        FaultyFiles files = FaultyFiles.real();
+        StateSession session = files.stateStore(parent.resolve("state")).open(1, "a", "id");
+        files.inject(FaultyFiles.Operation.LIST, FaultyFiles.Fault.FAILS);
+        assertThatThrownBy(session::verify).isExactlyInstanceOf(StateStoreException.class);
+        files.heal();
+        session.verify();
     }
 
     @Test

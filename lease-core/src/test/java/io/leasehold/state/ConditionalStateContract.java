@@ -1,6 +1,7 @@
 package io.leasehold.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Map;
 import java.util.stream.Stream;
@@ -68,6 +69,15 @@ public abstract class ConditionalStateContract {
         assertThat(store.write(expected, NEXT)).isFalse();
         assertThat(newHandle().write(expected, NEXT)).isFalse();
         assertThat(store.read()).isEqualTo(THERE);
+    }
+
+    @Test
+    void aVerificationIsFencedAfterAHigherEpochHasOpened() throws Exception {
+        StateSession replaced = newHandle().open(1, "a", "lease");
+        replaced.verify();
+        StateSession successor = newHandle().open(3, "b", "lease");
+        assertThatThrownBy(replaced::verify).isInstanceOf(StateFenceException.class);
+        successor.verify();
     }
 
     @Test
