@@ -91,6 +91,9 @@ final class WholeFiles {
                 }
                 LOG.debug("{} could not be linked; creating it exclusively", name, e);
             }
+            // On a nearly full disk, the file needs this space. It would otherwise stay empty, and block all later
+            // terms.
+            discard(temporary);
             files.create(name, contents);
             return true;
         } catch (FileAlreadyExistsException e) {

@@ -11,9 +11,11 @@ import io.leasehold.state.StateStoreContract;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.StateStoreRaceContract;
 import io.leasehold.store.LeaseConfigurationException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.util.Map;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +45,21 @@ class FileStateStoreTest {
         assertThatThrownBy(session::verify).isExactlyInstanceOf(StateStoreException.class);
         files.heal();
         session.verify();
+    }
+
+    @Test
+    void withoutHardLinksANewSegmentNeedsNoSpaceBesideItsTemporaryFile() {
+        open().open(1, "a", "id").write(Map.of("v", "1"));
+        TestDirectory directory = new TestDirectory(parent.resolve("state"));
+        FaultyFiles files = FaultyFiles.real();
+        files.inject(FaultyFiles.Operation.LINK, FaultyFiles.Fault.FAILS);
+        files.before(FaultyFiles.calls(FaultyFiles.Operation.CREATE, "term-2.json"), () -> {
+            if (directory.names().stream().anyMatch(name -> name.endsWith(".tmp"))) {
+                directory.write("term-2.json", "");
+                throw new IOException("No space left on device");
+            }
+        });
+        assertThat(directory.stateStore(files).open(2, "b", "id").entries()).isEqualTo(Map.of("v", "1"));
     }
 
     @Test
