@@ -3,10 +3,13 @@ package io.leasehold.jdbc;
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.Precondition;
 import io.leasehold.internal.sql.SqlFailure;
+import io.leasehold.internal.sql.TableLocation;
+import io.leasehold.state.StateStoreException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -17,15 +20,21 @@ import org.slf4j.LoggerFactory;
  * Recognizes the state table on the connection of a transaction. Comparing URLs isn't enough: two URLs may name the
  * same database, and one URL may lead to several schemas. The table isn't queried until it is found, because on PostgreSQL
  * a missing table would abort the transaction. Thread-safe.
+ *
+ * <p>A missing table proves nothing. A restore can create it between two queries, and a transaction's snapshot can hide
+ * it after that. So the proof compares the places in which the connections look for the table.
  */
 final class TableIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(TableIdentity.class);
 
     private final SessionExecutor sessions;
     private final String qualifiedTable;
-    private volatile Optional<String> own = Optional.empty();
+    /** Where the lease's own connection has last found the table. */
+    private volatile Optional<TableLocation> own = Optional.empty();
+
+    private volatile boolean lookedUp;
     private volatile boolean identifiable;
-    /** The last value of {@link #own} that has failed a combined check. */
+    /** The last identity that has failed a combined check. */
     private volatile Optional<String> missed = Optional.empty();
 
     TableIdentity(SessionExecutor sessions, String qualifiedTable) {
@@ -33,30 +42,66 @@ final class TableIdentity {
         this.qualifiedTable = qualifiedTable;
     }
 
-    /** Whether the table's name means the same table on that connection, and its user may update it. */
+    /**
+     * Whether the table's name means the same table on that connection, and its user may update it.
+     *
+     * @throws StateStoreException if the connection looks for the table in the right place, but the table is missing
+     */
     boolean isReachedBy(Connection connection) throws SQLException {
         Dialect dialect = sessions.dialect();
         String query = dialect.tableIdentity();
-        if (query == null || !dialect.matchesDriverOf(connection)) {
+        String presumed = dialect.presumedIdentity();
+        if (query == null || presumed == null || !dialect.matchesDriverOf(connection)) {
             return false;
         }
-        Optional<String> other = dialect.identify(connection, qualifiedTable, own.orElse(null));
-        return other.isPresent() && isOwn(query, other);
+        Optional<String> known = own.map(TableLocation::identity);
+        Optional<String> other = dialect.identify(connection, qualifiedTable, known.orElse(null));
+        if (other.isPresent()
+                && (other.equals(known) || other.equals(refresh(query).map(TableLocation::identity)))) {
+            return true;
+        }
+        if (lookedUp && own.isEmpty()) {
+            // The catalog hides the table, although a term can use it.
+            return false;
+        }
+        List<TableLocation> searched = read(presumed, connection);
+        if (!includesOwnPlace(searched, presumed)) {
+            return false;
+        }
+        TableLocation current = refresh(query)
+                .filter(searched::contains)
+                .orElseThrow(() -> new StateStoreException("The transaction can't be fenced, because the table "
+                        + qualifiedTable + " is missing or has just been replaced, as in a restore"));
+        // Now that the table is known to exist, a refusal means a missing privilege.
+        return dialect.identify(connection, qualifiedTable, current.identity()).isPresent();
+    }
+
+    /** Asks the lease's connection only if the server differs, so that unrelated databases don't depend on it. */
+    private boolean includesOwnPlace(List<TableLocation> searched, String presumed) throws SQLException {
+        TableLocation known = own.orElse(null);
+        if (known != null && !known.sharesSchemaWith(searched)) {
+            return false;
+        }
+        if (known != null && known.sharesPlaceWith(searched)) {
+            return true;
+        }
+        return sessions.call(session -> read(presumed, session.connection())).stream()
+                .anyMatch(current -> current.sharesPlaceWith(searched));
     }
 
     /** Reads the table's identity before a term opens. The term begins even if the server hides its catalog. */
     void lookUp(Session session, Dialect dialect) throws SQLException {
         String query = dialect.tableIdentity();
         try {
-            own = query == null ? Optional.empty() : read(query, session.connection());
+            identifiable = query != null && refresh(query, session).isPresent();
         } catch (SQLException e) {
             if (SqlFailure.isOperational(e)) {
                 throw e;
             }
             LOG.debug("The state table can't be identified", e);
-            own = Optional.empty();
+            identifiable = false;
         }
-        identifiable = own.isPresent();
+        lookedUp = true;
     }
 
     /**
@@ -65,6 +110,7 @@ final class TableIdentity {
      *
      * <ul>
      *   <li>The lease's own connection doesn't find the table either.
+     *   <li>The connection looks in the right place, but finds no table or an earlier one.
      *   <li>The connection only lacks a privilege.
      *   <li>The connection finds a copy of the state. The copy may be on a former primary, which must not accept rows
      *       without their checkpoint.
@@ -77,19 +123,26 @@ final class TableIdentity {
         if (!identifiable || query == null || presumed == null) {
             return false;
         }
-        Optional<String> other;
+        List<TableLocation> searched;
         try {
             if (!dialect.matchesDriverOf(connection)) {
                 return true;
             }
-            other = read(presumed, connection);
+            searched = read(presumed, connection);
         } catch (SQLException e) {
             LOG.debug("A transaction's connection has failed; the commit will report the error", e);
             return false;
         }
-        return !isOwn(query, other)
-                && own.isPresent()
-                && (other.isEmpty() || read(query, connection).isEmpty() || !hasRow(connection, state));
+        TableLocation current = own.filter(searched::contains).orElse(null);
+        if (current == null) {
+            current = refresh(query).orElse(null);
+        }
+        if (current == null || current.sharesPlaceWith(searched)) {
+            return false;
+        }
+        return searched.stream().allMatch(other -> other.identity() == null)
+                || read(query, connection).isEmpty()
+                || !hasRow(connection, state);
     }
 
     /**
@@ -97,7 +150,7 @@ final class TableIdentity {
      * tried again with the same identity. If the identity was only outdated, {@link #leadsElsewhere} reads the new one.
      */
     <T> @Nullable T withCheck(Connection transaction, Supplier<T> join) throws SQLException {
-        Optional<String> expected = own;
+        Optional<String> expected = own.map(TableLocation::identity);
         if (expected.isEmpty() || expected.equals(missed)) {
             return null;
         }
@@ -112,12 +165,18 @@ final class TableIdentity {
         return joined;
     }
 
-    private boolean isOwn(String query, Optional<String> other) throws SQLException {
-        if (other.isEmpty() || !other.equals(own)) {
-            // A restart or a failover changes the identity.
-            own = sessions.call(session -> read(query, session.connection()));
+    /** A restart, a failover or a restore changes the identity. The result is empty if the table is missing. */
+    private Optional<TableLocation> refresh(String query) throws SQLException {
+        return sessions.call(session -> refresh(query, session));
+    }
+
+    private Optional<TableLocation> refresh(String query, Session session) throws SQLException {
+        Optional<TableLocation> found =
+                read(query, session.connection()).stream().findFirst();
+        if (found.isPresent()) {
+            own = found;
         }
-        return other.equals(own);
+        return found;
     }
 
     private boolean hasRow(Connection connection, String state) throws SQLException {
@@ -130,7 +189,7 @@ final class TableIdentity {
         }
     }
 
-    private Optional<String> read(String query, Connection connection) throws SQLException {
-        return Dialect.readIdentity(connection, query, qualifiedTable);
+    private List<TableLocation> read(String query, Connection connection) throws SQLException {
+        return TableLocation.read(connection, query, qualifiedTable);
     }
 }

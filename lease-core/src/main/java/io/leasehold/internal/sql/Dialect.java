@@ -203,17 +203,18 @@ public abstract class Dialect {
     /**
      * Returns a query that identifies a table and its server, or null if the database has no such query. The parameters
      * are the table and the schema, which may be empty. If the user can't select and update the table, the query must
-     * return no row instead of failing.
+     * return no row instead of failing. {@link TableLocation} describes the columns.
      */
     public @Nullable String tableIdentity() {
         return null;
     }
 
     /**
-     * Like {@link #tableIdentity}, but ignores the privileges. It may also assume that the table exists, to be faster.
+     * Like {@link #tableIdentity}, but ignores the privileges. If the table is missing, it returns each place in which
+     * the connection would find it. It may assume that the table exists, to be faster.
      */
     public @Nullable String presumedIdentity() {
-        return tableIdentity();
+        return null;
     }
 
     /**
@@ -227,14 +228,7 @@ public abstract class Dialect {
 
     /** Runs {@link #tableIdentity} or {@link #presumedIdentity}. The table's name may include its schema. */
     public static Optional<String> readIdentity(Connection connection, String query, String table) throws SQLException {
-        int dot = table.indexOf('.');
-        try (PreparedStatement statement = connection.prepareStatement(query)) {
-            statement.setString(1, table.substring(dot + 1));
-            statement.setString(2, dot < 0 ? "" : table.substring(0, dot));
-            try (ResultSet result = statement.executeQuery()) {
-                return result.next() ? Optional.of(result.getString(1)) : Optional.empty();
-            }
-        }
+        return TableLocation.read(connection, query, table).stream().findFirst().map(TableLocation::identity);
     }
 
     /**

@@ -93,8 +93,17 @@ final class H2Dialect extends Dialect {
     @Override
     public String tableIdentity() {
         return """
-                select concat_ws('/', database_path(), table_catalog, table_schema) from information_schema.tables
+                select concat_ws('/', database_path(), current_catalog || '.' || upper(table_schema))
+                from information_schema.tables
                 where upper(table_name) = upper(?) and upper(table_schema) = upper(coalesce(nullif(?, ''), current_schema))
+                """;
+    }
+
+    @Override
+    public String presumedIdentity() {
+        return """
+                select concat_ws('/', database_path(), current_catalog || '.' || upper(coalesce(nullif(?2, ''), current_schema)))
+                where cast(?1 as varchar) is not null
                 """;
     }
 }

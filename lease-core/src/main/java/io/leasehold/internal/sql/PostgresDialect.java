@@ -48,6 +48,15 @@ final class PostgresDialect extends Dialect {
             where c.relname = lower(?)::name and coalesce(n.nspname = lower(nullif(?, '')), pg_table_is_visible(c.oid))
             """;
 
+    /** Lists the schemas in which a name is looked up. Unlike {@code current_schemas}, it includes missing ones. */
+    private static final String SEARCHED_SCHEMAS = """
+            select in_schema from given where in_schema is not null union all select searched from given,
+            unnest(regexp_split_to_array(current_setting('search_path'), ' *, *')) as entry,
+            replace(case when entry like '"%' then btrim(entry, '"') else lower(entry) end, '$user', current_user) as searched
+            where in_schema is null
+            and not exists (select 1 from pg_namespace where nspname = searched::name and not has_schema_privilege(oid, 'usage'))
+            """;
+
     /** The result of {@link #EPOCH_KEY}; empty if the table has no such index. */
     private final String epochKey;
 
@@ -279,13 +288,25 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public String tableIdentity() {
-        return presumedIdentity() + "and has_schema_privilege(n.oid, 'usage')"
+        return selectLocation() + FROM_TABLE + "and has_schema_privilege(n.oid, 'usage')"
                 + " and has_table_privilege(c.oid, 'select') and has_table_privilege(c.oid, 'update')";
     }
 
     @Override
     public String presumedIdentity() {
-        return "select " + identityOf("c.oid") + " " + FROM_TABLE;
+        return "with given as (select lower(?)::name as of_table, lower(nullif(?, '')) as in_schema), found as ("
+                + selectLocation() + "from given, pg_class c join pg_namespace n on n.oid = c.relnamespace"
+                + " where c.relname = of_table and coalesce(n.nspname = in_schema, pg_table_is_visible(c.oid)))"
+                + " select * from found union all select null, " + placeOf("in_schema")
+                + " from (" + SEARCHED_SCHEMAS + ") as path where not exists (select 1 from found)";
+    }
+
+    private static String selectLocation() {
+        return "select " + identityOf("c.oid") + ", " + placeOf("n.nspname") + " ";
+    }
+
+    private static String placeOf(String schema) {
+        return "concat(extract(epoch from pg_postmaster_start_time()), '/', current_database(), '.', " + schema + ")";
     }
 
     static String identityOf(String oid) {
