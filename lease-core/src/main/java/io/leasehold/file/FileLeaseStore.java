@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Stores a lease in a directory that all instances share. Thread-safe.
  *
- * <p>Each epoch has its own file, so no file has two writers. The epoch is part of the file's name, so lost or damaged
+ * <p>Each epoch has its own file, so no term has two writers. The epoch is part of the file's name, so lost or damaged
  * contents can't lower it.
  *
  * <p>The file system must create links or files exclusively, rename atomically, and list the files that other hosts
