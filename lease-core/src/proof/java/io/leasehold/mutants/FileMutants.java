@@ -68,11 +68,6 @@ final class FileMutants {
                                 "directory.replaceDurably(epoch, contents); epochs = directory.epochsAsLeader(epoch);",
                                 "epochs = directory.epochsAsLeader(epoch); directory.replaceDurably(epoch, contents);")),
                 Mutant.simulated(
-                        "OLD_SEGMENTS_ARE_DELETED_BEFORE_THE_OPEN_HAS_LISTED",
-                        Rule.COMMITS_ARE_KEPT,
-                        Mutant.edit("file/FileStateStore.java", "session.seed();", "cleanUp(epoch); session.seed();"),
-                        Mutant.edit("file/FileStateStore.java", "KEPT_SEGMENTS = 2", "KEPT_SEGMENTS = 0")),
-                Mutant.simulated(
                         "A_GARBLED_LEASE_IS_READ_AS_NONE",
                         Rule.SOMEBODY_LEADS,
                         Mutant.edit(

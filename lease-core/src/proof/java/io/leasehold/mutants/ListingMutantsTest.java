@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The search finds a violation without either of the rules that complete a listing. */
+/** The search finds a violation if a rule for listings or clean-ups is removed. */
 @ExtendWith(QuietLog.class)
 @Tag("search")
 @Tag("full")
@@ -21,17 +21,26 @@ class ListingMutantsTest {
     @TempDir
     Path output;
 
-    private void requireKilled(String name, Edit edit, String symptom) throws Exception {
-        Counterexamples.requireKilled(name, List.of(edit), output, ListingHunt.class, symptom);
+    private void requireKilled(String name, String symptom, Edit... edits) throws Exception {
+        Counterexamples.requireKilled(name, List.of(edits), output, ListingHunt.class, symptom);
     }
 
     @Test
     void withoutWitnessesAReplacedLeaderCommits() throws Exception {
-        requireKilled("A_LISTING_OMITS_A_REPLACED_TERM", NO_LOOKUP, "A_SEAL_FENCES");
+        requireKilled("A_LISTING_OMITS_A_REPLACED_TERM", "A_SEAL_FENCES", NO_LOOKUP);
     }
 
     @Test
     void withoutTheStampASnapshotLacksCommits() throws Exception {
-        requireKilled("A_LISTING_OUTLASTS_A_CLEAN_UP", NO_STAMP, "a snapshot without");
+        requireKilled("A_LISTING_OUTLASTS_A_CLEAN_UP", "a snapshot without", NO_STAMP);
+    }
+
+    @Test
+    void aCleanUpBeforeTheSeedLosesCommits() throws Exception {
+        requireKilled(
+                "OLD_SEGMENTS_ARE_DELETED_BEFORE_THE_OPEN_HAS_LISTED",
+                "COMMITS_ARE_KEPT",
+                new Edit("file/FileStateStore.java", "session.seed();", "cleanUp(epoch); session.seed();"),
+                new Edit("file/FileStateStore.java", "KEPT_SEGMENTS = 2", "KEPT_SEGMENTS = 0"));
     }
 }
