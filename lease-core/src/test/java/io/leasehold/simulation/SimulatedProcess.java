@@ -157,6 +157,11 @@ final class SimulatedProcess implements Executor {
                 && String.valueOf(newest().election().status().stateFailure()).contains("was lost");
     }
 
+    /** Whether it waits for a person to restart an instance, because the directory looks like a copy. */
+    boolean refusesACopy() {
+        return String.valueOf(newest().election().status().lastFailure()).contains("replaced by a copy");
+    }
+
     boolean isWorkGoingOn(long epoch) {
         return works.stream().anyMatch(work -> work.isGoingOn(epoch));
     }

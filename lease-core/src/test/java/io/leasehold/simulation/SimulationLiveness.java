@@ -39,6 +39,7 @@ final class SimulationLiveness {
     private long lastWithoutLeaderNs;
     private BooleanSupplier isEnough = () -> false;
     private boolean operationsTakeTime;
+    private boolean mayRestart;
 
     SimulationLiveness(Simulation simulation) {
         this.simulation = simulation;
@@ -53,6 +54,7 @@ final class SimulationLiveness {
     /** No term is renewed in another directory, so only a later claim counts as leading. */
     void directoryReplaced() {
         lastConfirmed = null;
+        mayRestart = true;
     }
 
     /** Called before each operation on a file. */
@@ -89,6 +91,9 @@ final class SimulationLiveness {
         if (gapNs > boundNs && stateWentBack()) {
             return false;
         }
+        if (gapNs > boundNs && restartAfterALateWrite()) {
+            return somebodyLeadsSoon();
+        }
         // A leader opens the state, too. That is no excuse for its delay.
         long opened = simulation.highestSealed() - sealed - (leader() == null ? 0 : 1);
         if (gapNs > boundNs && simulation.scenario().kind.failsOver() && opened > 0) {
@@ -102,6 +107,18 @@ final class SimulationLiveness {
         }
         SimulationFigures figures = simulation.figures();
         figures.longestGapPercent = Math.max(figures.longestGapPercent, 100.0 * gapNs / (ttlNs + renewNs + drainNs));
+        return true;
+    }
+
+    /** A late renewal that lands in a new directory makes it a copy. The manual's remedy is to restart one instance. */
+    private boolean restartAfterALateWrite() {
+        if (!mayRestart || !simulation.processes().stream().allMatch(SimulatedProcess::refusesACopy)) {
+            return false;
+        }
+        mayRestart = false;
+        SimulatedProcess first = simulation.processes().get(0);
+        simulation.crash(first);
+        simulation.boot(0, first.host());
         return true;
     }
 
