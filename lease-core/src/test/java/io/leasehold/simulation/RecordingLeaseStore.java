@@ -19,6 +19,7 @@ final class RecordingLeaseStore implements LeaseStore {
     private boolean unsettledClaim;
     private LeaseSnapshot seen = LeaseSnapshot.empty(null);
     private long seenAtNs;
+    private long reads;
 
     RecordingLeaseStore(SimulatedProcess process, LeaseStore store) {
         this.process = process;
@@ -33,8 +34,10 @@ final class RecordingLeaseStore implements LeaseStore {
     @Override
     public LeaseSnapshot read() throws LeaseStoreException {
         unsettledClaim = false;
+        long number = ++reads;
         LeaseSnapshot found = store.read();
-        if (!found.unchangedFrom(seen)) {
+        // The read of a closed election can return after those of the next one, and doesn't restart its wait.
+        if (number == reads && !found.unchangedFrom(seen)) {
             seen = found;
             seenAtNs = process.clock().monotonicNs();
         }
