@@ -136,7 +136,10 @@ final class DirectoryCheck {
     private List<String> others(List<String> names) throws IOException {
         List<String> others = new ArrayList<>();
         for (String name : names) {
-            if (!isHidden(name) && !name.equals("lost+found") && !isEmptyDirectory(name)) {
+            if (!isHidden(name)
+                    && !name.equals("lost+found")
+                    && !name.equals(TermListing.STAMP)
+                    && !isEmptyDirectory(name)) {
                 others.add(name);
             }
         }

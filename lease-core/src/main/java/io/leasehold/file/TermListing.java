@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Both only serve listings that are running, so neither has to survive a power failure. Thread-safe.
  */
 final class TermListing {
-    static final String STAMP = ".clean-up";
+    /** Not hidden, because every instance has to read it, and a {@code chown *} would skip it. */
+    static final String STAMP = "clean-up.json";
 
     private static final String WITNESS = ".witness";
     private static final int STAMP_LIMIT = 64;
@@ -101,7 +102,7 @@ final class TermListing {
 
     /** Makes running listings start again. The caller may then delete terms below its own. */
     void announceCleanUp(long ownEpoch) throws IOException {
-        byte[] stamp = UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8);
+        byte[] stamp = ("\"" + UUID.randomUUID() + "\"").getBytes(StandardCharsets.UTF_8);
         new WholeFiles(directory, files).replaceUnsynced(ownEpoch, directory.resolve(STAMP), stamp);
     }
 

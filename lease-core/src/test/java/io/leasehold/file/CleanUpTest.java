@@ -62,7 +62,7 @@ class CleanUpTest {
         lease.write(".term-2.json.witness", "");
         claimAndRenew();
         assertThat(lease.names())
-                .containsExactly(".clean-up", ".term-1000.json.witness", EpochDirectory.MARKER, "term-1000.json");
+                .containsExactly(".term-1000.json.witness", "clean-up.json", EpochDirectory.MARKER, "term-1000.json");
     }
 
     @Test
@@ -100,7 +100,7 @@ class CleanUpTest {
         assertThat(store.replace(store.read(), claim("a", HIGHEST))).isEqualTo(WriteOutcome.CONFIRMED);
         assertThat(lease.names())
                 .hasSize(128 + 3)
-                .contains(".clean-up", ".term-1000.json.witness", "term-873.json", "term-1000.json");
+                .contains(".term-1000.json.witness", "clean-up.json", "term-873.json", "term-1000.json");
     }
 
     @Test
@@ -159,10 +159,10 @@ class CleanUpTest {
         }
         assertThat(state.names())
                 .containsExactly(
-                        ".clean-up",
                         ".term-4.json.witness",
                         ".term-5.json.witness",
                         ".term-6.json.witness",
+                        "clean-up.json",
                         "marker.json",
                         "term-4.json",
                         "term-5.json",
@@ -177,10 +177,10 @@ class CleanUpTest {
         }
         assertThat(state.names())
                 .containsExactly(
-                        ".clean-up",
                         ".term-15.json.witness",
                         ".term-16.json.witness",
                         ".term-17.json.witness",
+                        "clean-up.json",
                         "marker.json",
                         "term-15.json",
                         "term-16.json",

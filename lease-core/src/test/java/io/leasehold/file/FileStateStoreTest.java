@@ -141,10 +141,10 @@ class FileStateStoreTest {
             }
             assertThat(new TestDirectory(parent.resolve("orders#partitions/0")).names())
                     .containsExactly(
-                            ".clean-up",
                             ".term-30.json.witness",
                             ".term-40.json.witness",
                             ".term-50.json.witness",
+                            "clean-up.json",
                             "marker.json",
                             "term-30.json",
                             "term-40.json",

@@ -36,7 +36,7 @@ class OperationOrderTest {
                         "CREATE_DIRECTORY lease",
                         "SYNC " + temporary.getFileName(),
                         "LIST lease",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "CREATE .0.tmp",
                         "LINK marker.json",
                         "DELETE .0.tmp",
@@ -59,7 +59,7 @@ class OperationOrderTest {
                         "DELETE .2.tmp",
                         "SYNC lease",
                         "LIST lease",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "READ term-1.json",
                         "READ marker.json");
     }
@@ -76,12 +76,12 @@ class OperationOrderTest {
         assertThat(files.trace())
                 .containsExactly(
                         "LIST lease",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "READ term-1.json",
                         "CREATE .1.tmp",
                         "MOVE term-1.json",
                         "LIST lease",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "READ marker.json");
     }
 
@@ -96,20 +96,20 @@ class OperationOrderTest {
                 .containsExactly(
                         "READ marker.json",
                         "LIST state",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "CREATE .term-2.json.witness",
                         "CREATE .2.tmp",
                         "LINK term-2.json",
                         "DELETE .2.tmp",
                         "SYNC state",
                         "LIST state",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "READ term-1.json",
                         "CREATE .2.tmp",
                         "MOVE term-2.json",
                         "SYNC state",
                         "LIST state",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "READ marker.json");
     }
 
@@ -125,7 +125,7 @@ class OperationOrderTest {
                         "MOVE term-1.json",
                         "SYNC state",
                         "LIST state",
-                        "READ .clean-up",
+                        "READ clean-up.json",
                         "READ marker.json");
     }
 }

@@ -74,6 +74,13 @@ class WitnessTest {
     }
 
     @Test
+    void aDirectoryWithOnlyWitnessesAndAStampCountsAsEmpty() throws Exception {
+        directory.write(WITNESS, "");
+        directory.write(TermListing.STAMP, "");
+        assertThat(open(1).entries()).isEmpty();
+    }
+
+    @Test
     void aWitnessAloneIsNoTerm() throws Exception {
         StateSession session = open(1);
         directory.write(".term-2.json.witness", "");
