@@ -156,6 +156,18 @@ class ReplacedTableTest {
     }
 
     @Test
+    void aQuotedNameWithCommasIsOneSchema() throws Exception {
+        create(POSTGRESQL);
+        StateSession term = states(POSTGRESQL.pool(), name).open(1, "a", "lease");
+        try (Connection tenant = postgres(POSTGRESQL.url()).getConnection()) {
+            execute(tenant, "set search_path to 't1, public, ext'");
+
+            assertThat(term.leadsElsewhere(tenant)).isTrue();
+            assertThat(term.isReachedBy(tenant)).isFalse();
+        }
+    }
+
+    @Test
     void aTenantThatMayNotUseTheSchemaDoesNotLookInIt() throws Exception {
         POSTGRESQL.execute("create schema " + name, "create role " + name);
         POSTGRESQL.execute(POSTGRESQL.statements("lease", name + "." + name));

@@ -51,7 +51,7 @@ final class PostgresDialect extends Dialect {
     /** Lists the schemas in which a name is looked up. Unlike {@code current_schemas}, it includes missing ones. */
     private static final String SEARCHED_SCHEMAS = """
             select in_schema from given where in_schema is not null union all select searched from given,
-            unnest(regexp_split_to_array(current_setting('search_path'), ' *, *')) as entry,
+            regexp_matches(current_setting('search_path'), '"[^"]*"|[^ ,]+', 'g') as matched, unnest(matched) as entry,
             replace(case when entry like '"%' then btrim(entry, '"') else lower(entry) end, '$user', current_user) as searched
             where in_schema is null
             and not exists (select 1 from pg_namespace where nspname = searched::name and not has_schema_privilege(oid, 'usage'))
