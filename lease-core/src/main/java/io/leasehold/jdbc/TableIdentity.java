@@ -11,6 +11,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +33,9 @@ final class TableIdentity {
     private final String qualifiedTable;
     /** Where the lease's own connection has last found the table. */
     private volatile Optional<TableLocation> own = Optional.empty();
+
+    /** Places that aren't the lease's, although their schema may have the same name, as on a shard. */
+    private final Set<TableLocation> elsewhere = ConcurrentHashMap.newKeySet();
 
     private volatile boolean lookedUp;
     private volatile boolean identifiable;
@@ -76,7 +81,7 @@ final class TableIdentity {
         return dialect.identify(connection, qualifiedTable, current.identity()).isPresent();
     }
 
-    /** Asks the lease's connection only if the server differs, so that unrelated databases don't depend on it. */
+    /** Asks the lease's connection only once for each other server, so that unrelated databases don't depend on it. */
     private boolean includesOwnPlace(List<TableLocation> searched, String presumed) throws SQLException {
         TableLocation known = own.orElse(null);
         if (known != null && !known.sharesSchemaWith(searched)) {
@@ -85,8 +90,15 @@ final class TableIdentity {
         if (known != null && known.sharesPlaceWith(searched)) {
             return true;
         }
-        return sessions.call(session -> read(presumed, session.connection())).stream()
+        if (elsewhere.containsAll(searched)) {
+            return false;
+        }
+        boolean isOwn = sessions.call(session -> read(presumed, session.connection())).stream()
                 .anyMatch(current -> current.sharesPlaceWith(searched));
+        if (!isOwn) {
+            elsewhere.addAll(searched);
+        }
+        return isOwn;
     }
 
     /** Reads the table's identity before a term opens. The term begins even if the server hides its catalog. */

@@ -234,6 +234,22 @@ class ReplacedTableTest {
         }
     }
 
+    @Test
+    void aShardWithTheSameNamesWorksWhileTheLeasesServerIsDown(@TempDir Path directory) throws Exception {
+        try (Connection shard = POSTGRESQL.begin()) {
+            StateSession term;
+            try (EmbeddedPostgres server = start(directory);
+                    Connection connection = server.getPostgresDatabase().getConnection()) {
+                assertThat(connection.getCatalog()).isEqualTo(shard.getCatalog());
+                execute(connection, POSTGRESQL.statements("lease", name));
+                term = states(postgres(PostgresServer.url(server.getPort())), name)
+                        .open(1, "a", "lease");
+                assertThat(term.isReachedBy(shard)).isFalse();
+            }
+            assertThat(term.isReachedBy(shard)).isFalse();
+        }
+    }
+
     private static EmbeddedPostgres start(Path directory) throws IOException {
         return PostgresServer.builder()
                 .setDataDirectory(directory.resolve("data"))
