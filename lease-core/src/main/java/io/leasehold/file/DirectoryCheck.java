@@ -136,10 +136,8 @@ final class DirectoryCheck {
     private List<String> others(List<String> names) throws IOException {
         List<String> others = new ArrayList<>();
         for (String name : names) {
-            if (!isHidden(name)
-                    && !name.equals("lost+found")
-                    && !name.equals(TermListing.STAMP)
-                    && !isEmptyDirectory(name)) {
+            if (!isIgnored(name) && !name.equals("lost+found") && !isEmptyDirectory(name)) {
+
                 others.add(name);
             }
         }
@@ -149,14 +147,14 @@ final class DirectoryCheck {
 
     private boolean isEmptyDirectory(String name) throws IOException {
         try {
-            return files.list(path.resolve(name)).stream().allMatch(DirectoryCheck::isHidden);
+            return files.list(path.resolve(name)).stream().allMatch(DirectoryCheck::isIgnored);
         } catch (NotDirectoryException | NoSuchFileException e) {
             return false;
         }
     }
 
-    private static boolean isHidden(String name) {
-        return name.startsWith(".");
+    private static boolean isIgnored(String name) {
+        return name.startsWith(".") || name.equals(TermListing.STAMP);
     }
 
     /**

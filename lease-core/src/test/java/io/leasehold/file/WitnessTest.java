@@ -13,6 +13,7 @@ import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -77,6 +78,7 @@ class WitnessTest {
     void aDirectoryWithOnlyWitnessesAndAStampCountsAsEmpty() throws Exception {
         directory.write(WITNESS, "");
         directory.write(TermListing.STAMP, "");
+        Files.createFile(Files.createDirectory(directory.path.resolve("state")).resolve(TermListing.STAMP));
         assertThat(open(1).entries()).isEmpty();
     }
 
