@@ -93,8 +93,17 @@ final class TableIdentity {
         if (elsewhere.containsAll(searched)) {
             return false;
         }
-        boolean isOwn = sessions.call(session -> read(presumed, session.connection())).stream()
-                .anyMatch(current -> current.sharesPlaceWith(searched));
+        List<TableLocation> ownPlaces;
+        try {
+            ownPlaces = sessions.call(session -> read(presumed, session.connection()));
+        } catch (SQLException e) {
+            if (known == null) {
+                throw e;
+            }
+            LOG.debug("The lease's database doesn't answer, so its last known server counts", e);
+            return false;
+        }
+        boolean isOwn = ownPlaces.stream().anyMatch(current -> current.sharesPlaceWith(searched));
         if (!isOwn) {
             elsewhere.addAll(searched);
         }

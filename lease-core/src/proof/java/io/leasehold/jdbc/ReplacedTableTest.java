@@ -234,8 +234,10 @@ class ReplacedTableTest {
         }
     }
 
-    @Test
-    void aShardWithTheSameNamesWorksWhileTheLeasesServerIsDown(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aShardWithTheSameNamesWorksWhileTheLeasesServerIsDown(boolean usedBefore, @TempDir Path directory)
+            throws Exception {
         try (Connection shard = POSTGRESQL.begin()) {
             StateSession term;
             try (EmbeddedPostgres server = start(directory);
@@ -244,7 +246,9 @@ class ReplacedTableTest {
                 execute(connection, POSTGRESQL.statements("lease", name));
                 term = states(postgres(PostgresServer.url(server.getPort())), name)
                         .open(1, "a", "lease");
-                assertThat(term.isReachedBy(shard)).isFalse();
+                if (usedBefore) {
+                    assertThat(term.isReachedBy(shard)).isFalse();
+                }
             }
             assertThat(term.isReachedBy(shard)).isFalse();
         }
