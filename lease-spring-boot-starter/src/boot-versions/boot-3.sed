@@ -9,7 +9,6 @@ s/LockRegistry<\?>/LockRegistry/
 s/boot\.(jdbc|transaction)\.autoconfigure\./boot.autoconfigure.\1./
 s/"r2dbc\.autoconfigure\./"r2dbc./
 s/startsWith\("org\.springframework\.boot\." \+ module\)/matches("org.springframework.boot.(autoconfigure.)?" + module + ".*")/
-s/\.map\(name -> ClassUtils\.resolveClassName/.filter(io.leasehold.spring.manual.ClassConditions::areMet)&/
 
 # NightlyImportTest, for Spring Batch 5
 /EnableJdbcJobRepository/d

@@ -239,5 +239,15 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <id>refresh</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.cloud</groupId>
+          <artifactId>spring-cloud-context</artifactId>
+          <version>${spring-cloud-context.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
   </profiles>
 </project>

@@ -78,6 +78,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                 if (LeaderOnlyAdvice.isGuarded(lateBean)) {
                     advice().complete(lateBean);
                 }
+                registry().jobBeans().cancelReplaced(name, AopUtils.getTargetClass(lateBean));
                 return lateBean;
             }
         });
@@ -118,12 +119,15 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
             return bean;
         }
         Class<?> type = AopUtils.getTargetClass(bean);
-        boolean annotated = registry().add(beanName, type);
+        String name = registry().jobBeans().nameOf(beanName, type);
+        boolean annotated = registry().add(name, type);
         Object processed = super.postProcessAfterInitialization(bean, beanName);
         if (annotated) {
             advice().addLastCheck(processed);
         }
-        registry().addScheduled(beanName, processed, type);
+        if (registry().addScheduled(name, processed, type)) {
+            advice().sharePermits(name, processed);
+        }
         return processed;
     }
 

@@ -33,11 +33,9 @@ final class CatchUpJob implements ScheduledJob {
     private final JobHistory history;
     private final JobTask task;
     private final FirstTime firstTime;
-    private final Schedule schedule;
-    private final Duration limit;
     private final TaskScheduler scheduler;
     private final Clock clock;
-    private final JobFuture future;
+    private final JobTimer timer;
     private @Nullable Lease term;
 
     /** The only call that may begin. A cancellation alone can miss a call. */
@@ -51,31 +49,33 @@ final class CatchUpJob implements ScheduledJob {
 
     private @Nullable ScheduledRun admitted;
 
-    CatchUpJob(
-            JobControl control,
-            FirstTime firstTime,
-            Schedule schedule,
-            Duration limit,
-            TaskScheduler scheduler,
-            Clock clock) {
+    /** Whether the planned call has begun, and will plan the next one when it returns. */
+    private boolean calling;
+
+    /** The time that wasn't planned because the job was cancelled. */
+    private @Nullable Instant unplanned;
+
+    /** The first time of a schedule that has changed in this term. */
+    private Instant earliest = Instant.MIN;
+
+    CatchUpJob(JobControl control, FirstTime firstTime, TaskScheduler scheduler, Clock clock) {
         this.control = control;
         this.history = control.history();
         this.task = control.task();
         this.firstTime = firstTime;
-        this.schedule = schedule;
-        this.limit = limit;
         this.scheduler = scheduler;
         this.clock = clock;
-        this.future = control.future();
+        this.timer = control.timer();
     }
 
     @Override
     public void onTerm(@Nullable Lease current) {
-        switchTo(current);
-        if (current == null || isCancelled()) {
+        boolean begins = !isCancelled();
+        switchTo(begins ? current : null);
+        if (current == null || !begins) {
             return;
         }
-        Instant next = schedule.first(clock.instant());
+        Instant next = control.schedule().first(clock.instant());
         Instant first = Objects.requireNonNullElse(firstTime.missedBefore(next, current), next);
         JobRecord record = history.beginTerm(current, first, null);
         if (record != null) {
@@ -83,33 +83,102 @@ final class CatchUpJob implements ScheduledJob {
         }
     }
 
+    @Override
+    public void onNewBean(Change change, @Nullable Lease current) {
+        if (change == Change.NEW_SCHEDULE) {
+            firstTime.reschedule(control.schedule(), clock.instant());
+        }
+        if (current == null || !hasBegun(current)) {
+            onTerm(current);
+        } else if (change == Change.CANCELLED) {
+            planAgain(current);
+        } else if (change == Change.NEW_SCHEDULE) {
+            JobRecord record = history.beginTerm(current, control.schedule().first(clock.instant()), null);
+            if (record != null) {
+                planNewSchedule(current, record);
+            }
+        }
+    }
+
+    private synchronized boolean hasBegun(Lease current) {
+        return current.equals(term);
+    }
+
+    /** Continues where the job was cancelled. The record wouldn't show a run that is queued or in progress. */
+    private synchronized void planAgain(Lease current) {
+        Instant begin = timer.next();
+        if (admitted != null && admitted.wasCutOff()) {
+            Instant time = admitted.time();
+            switchTo(current);
+            scheduleFrom(current, time);
+        } else if (unplanned != null) {
+            scheduleFrom(current, unplanned);
+        } else if (planned != null && !calling && begin != null) {
+            Call call = planned;
+            timer.cancelNext();
+            planUnlessObsolete(call, later(begin, clock.instant()));
+        }
+    }
+
+    private synchronized void planNewSchedule(Lease current, JobRecord record) {
+        Schedule schedule = control.schedule();
+        earliest = schedule.afterChange(record, clock.instant());
+        if (!calling) {
+            dropPlan();
+            scheduleFrom(current, admitted == null ? earliest : timeAfter(admitted, admitted.time()));
+        }
+    }
+
+    private Instant timeAfter(ScheduledRun run, Instant ended) {
+        return later(control.schedule().after(run.time(), ended), earliest);
+    }
+
+    private static Instant later(Instant one, Instant other) {
+        return one.isAfter(other) ? one : other;
+    }
+
+    private Duration limit() {
+        return Objects.requireNonNull(task.definition().method().catchUp());
+    }
+
     private boolean isTooLate(Instant time, Instant begin) {
-        return Duration.between(time, begin).compareTo(limit) > 0;
+        return Duration.between(time, begin).compareTo(limit()) > 0;
     }
 
     private synchronized void switchTo(@Nullable Lease current) {
         term = current;
+        admitted = null;
+        earliest = Instant.MIN;
+        dropPlan();
+    }
+
+    private void dropPlan() {
         planned = null;
+        calling = false;
+        unplanned = null;
         returned = null;
         postponed = null;
-        admitted = null;
-        future.cancelNext();
+        timer.cancelNext();
     }
 
     /** Of the times that have passed, only the last one runs. */
     private synchronized void scheduleFrom(Lease current, Instant due) {
-        if (!current.equals(term) || isCancelled() || due.equals(Schedule.NEVER)) {
+        if (!current.equals(term) || due.equals(Schedule.NEVER)) {
+            return;
+        }
+        if (isCancelled()) {
+            unplanned = due;
             return;
         }
         Instant now = clock.instant();
-        Instant latest = due.isAfter(now) ? due : schedule.latest(due, now);
+        Instant latest = due.isAfter(now) ? due : control.schedule().latest(due, now);
         boolean isTooLate = isTooLate(latest, now);
         if (isTooLate) {
-            history.missed(current, latest, "The delay exceeds its catchUp of " + limit);
+            history.missed(current, latest, "The delay exceeds its catchUp of " + limit());
         } else if (latest.isAfter(due)) {
             history.missed(current, due, "A later scheduled run replaces it");
         }
-        Instant time = isTooLate ? schedule.after(latest, latest) : latest;
+        Instant time = isTooLate ? control.schedule().after(latest, latest) : latest;
         ScheduledRun run =
                 new ScheduledRun(history, time, (own, in) -> current.equals(in) && admit(own), this::isCancelled);
         run.onStoreFailure(() -> retryIfReturned(run));
@@ -127,40 +196,44 @@ final class CatchUpJob implements ScheduledJob {
     /** Doesn't wait, because the scheduler may have only one thread for all jobs. */
     private synchronized void postpone(Call call, CompletableFuture<Void> otherRun) {
         if (call.term().equals(term) && postponed == null) {
+            dropPlan();
             postponed = call;
-            planned = null;
-            returned = null;
-            future.cancelNext();
             CompletableFuture<Void> unused = otherRun.thenRun(() -> resume(call));
         }
     }
 
     private synchronized void resume(Call call) {
-        if (!call.equals(postponed)) {
-            return;
+        if (call.equals(postponed)) {
+            postponed = null;
+            planUnlessObsolete(call, clock.instant());
         }
-        postponed = null;
+    }
+
+    private void planUnlessObsolete(Call call, Instant begin) {
         Instant now = clock.instant();
         Instant time = call.run().time();
         JobRecord record = history.latest();
         if (record.wasLastRequested() && record.next().isAfter(time)) {
             scheduleFrom(call.term(), record.next());
-        } else if (isTooLate(time, now) || schedule.latest(time, now).isAfter(time)) {
+        } else if (isTooLate(time, now)
+                || (time.isBefore(now) && control.schedule().latest(time, now).isAfter(time))) {
             scheduleFrom(call.term(), time);
         } else {
             // A new object, because the first call may not have returned yet.
-            plan(new Call(call.term(), call.run(), call.backOff()), now);
+            plan(new Call(call.term(), call.run(), call.backOff()), begin);
         }
     }
 
     private synchronized void plan(Call call, Instant time) {
         planned = call;
+        calling = false;
+        unplanned = null;
         call.run().onOverlap(otherRun -> postpone(call, otherRun));
         call.run().onPause(end -> postpone(call, end));
         try {
-            future.setNext(time, submit(call, time));
+            timer.setNext(time, submit(call, time));
         } catch (RuntimeException e) {
-            future.setNext(null, null);
+            timer.setNext(null, null);
             if (!call.term().isSurrendering()) {
                 LOG.warn("{}: the scheduler has refused the job {}: {}", call.term(), history.name(), e.toString());
             }
@@ -173,23 +246,24 @@ final class CatchUpJob implements ScheduledJob {
      */
     private @Nullable Future<?> submit(Call call, Instant time) {
         AtomicBoolean called = new AtomicBoolean();
-        CompletableFuture<@Nullable Future<?>> timer = new CompletableFuture<>();
+        CompletableFuture<@Nullable Future<?>> periodic = new CompletableFuture<>();
         Runnable once = () -> {
             try {
                 if (!called.getAndSet(true)) {
                     run(call);
                 }
             } finally {
-                CompletableFuture<Void> unused = timer.thenAccept(CatchUpJob::cancel);
+                CompletableFuture<Void> unused = periodic.thenAccept(CatchUpJob::cancel);
             }
         };
-        timer.complete(scheduler.scheduleAtFixedRate(task.forScheduler(once, called::get), time, AFTER_DROPPED_CALL));
-        return timer.join();
+        periodic.complete(
+                scheduler.scheduleAtFixedRate(task.forScheduler(once, called::get), time, AFTER_DROPPED_CALL));
+        return periodic.join();
     }
 
-    private static void cancel(@Nullable Future<?> timer) {
-        if (timer != null) {
-            timer.cancel(false);
+    private static void cancel(@Nullable Future<?> periodic) {
+        if (periodic != null) {
+            periodic.cancel(false);
         }
     }
 
@@ -207,6 +281,7 @@ final class CatchUpJob implements ScheduledJob {
     private synchronized boolean begin(Call call) {
         boolean begins = call == planned && !isCancelled();
         if (begins) {
+            calling = true;
             returned = null;
         }
         return begins;
@@ -215,9 +290,11 @@ final class CatchUpJob implements ScheduledJob {
     @SuppressWarnings("ReferenceEquality")
     private synchronized void scheduleAfter(Call call) {
         if (call == planned) {
+            planned = null;
+            calling = false;
             returned = call;
             if (!retry(call)) {
-                scheduleFrom(call.term(), schedule.after(call.run().time(), clock.instant()));
+                scheduleFrom(call.term(), timeAfter(call.run(), clock.instant()));
             }
         }
     }
@@ -236,7 +313,7 @@ final class CatchUpJob implements ScheduledJob {
         Instant now = clock.instant();
         Instant time = failed.run().time();
         Instant begin = now.plus(failed.backOff());
-        if (isTooLate(time, begin) || !begin.isBefore(schedule.after(time, now))) {
+        if (isTooLate(time, begin) || !begin.isBefore(timeAfter(failed.run(), now))) {
             history.missed(failed.term(), time, "It failed because of the store, and no time is left for a retry");
             return false;
         }
@@ -247,7 +324,7 @@ final class CatchUpJob implements ScheduledJob {
                 time,
                 begin);
         Duration twice = failed.backOff().multipliedBy(2);
-        future.cancelNext();
+        timer.cancelNext();
         plan(
                 new Call(failed.term(), failed.run(), twice.compareTo(LONGEST_BACK_OFF) < 0 ? twice : LONGEST_BACK_OFF),
                 begin);

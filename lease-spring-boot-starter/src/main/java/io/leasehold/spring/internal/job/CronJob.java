@@ -23,61 +23,72 @@ final class CronJob implements ScheduledJob {
     private final JobHistory history;
     private final JobTask task;
     private final FirstTime firstTime;
+    private final TaskScheduler scheduler;
     private final Clock clock;
 
     /** The times of the calls that are postponed or running. */
     private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
 
     private final AtomicBoolean postponed = new AtomicBoolean();
-    private final JobFuture future;
+    private final JobTimer timer;
 
-    CronJob(JobControl control, FirstTime firstTime, Clock clock) {
+    /** Counts the starts, so that a call from before the last one schedules no further time. */
+    private long generation;
+
+    CronJob(JobControl control, FirstTime firstTime, TaskScheduler scheduler, Clock clock) {
         this.control = control;
         this.history = control.history();
         this.task = control.task();
         this.firstTime = firstTime;
+        this.scheduler = scheduler;
         this.clock = clock;
-        this.future = control.future();
+        this.timer = control.timer();
     }
 
-    void schedule(TaskScheduler scheduler, Trigger trigger) {
-        scheduleOne(scheduler, trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
+    synchronized void start() {
+        Trigger trigger = ((Schedule.Cron) control.schedule()).trigger();
+        generation++;
+        timer.cancelNext();
+        scheduleOne(generation, trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
     }
 
     /**
      * Each time gets a task of its own, because a call can come early, late or not at all. The scheduler asks the task's trigger
      * again when it would ask Spring's trigger, and that schedules the next task.
      */
-    private synchronized void scheduleOne(TaskScheduler scheduler, Trigger trigger, @Nullable Instant time) {
-        if (time == null || future.isCancelled()) {
-            future.setNext(null, null);
+    private synchronized void scheduleOne(long own, Trigger trigger, @Nullable Instant time) {
+        if (own != generation) {
+            return;
+        }
+        if (time == null || timer.isCancelled()) {
+            timer.setNext(null, null);
             return;
         }
         AtomicBoolean followed = new AtomicBoolean();
-        future.setNext(time, scheduler.schedule(task.forScheduler(() -> call(scheduler, time)), context -> {
+        timer.setNext(time, scheduler.schedule(task.forScheduler(() -> call(time)), context -> {
             if (context.lastScheduledExecution() == null) {
                 return time;
             }
             if (!followed.getAndSet(true)) {
-                scheduleOne(scheduler, trigger, trigger.nextExecution(context));
+                scheduleOne(own, trigger, trigger.nextExecution(context));
             }
             return null;
         }));
     }
 
     /** During the preparation of a term, postpones the first call and skips the others, as Spring does during a run. */
-    private void call(TaskScheduler scheduler, Instant time) {
+    private void call(Instant time) {
         CompletableFuture<Void> prepared = task.endOfPreparation();
         if (prepared == null) {
             called.add(time);
             run(time);
         } else if (!postponed.getAndSet(true)) {
             called.add(time);
-            CompletableFuture<Void> unused = prepared.thenRun(() -> resume(scheduler, time));
+            CompletableFuture<Void> unused = prepared.thenRun(() -> resume(time));
         }
     }
 
-    private void resume(TaskScheduler scheduler, Instant time) {
+    private void resume(Instant time) {
         postponed.set(false);
         try {
             Future<?> unused = scheduler.schedule(task.forScheduler(() -> run(time)), time);
@@ -98,12 +109,27 @@ final class CronJob implements ScheduledJob {
     }
 
     @Override
+    public void onNewBean(Change change, @Nullable Lease term) {
+        if (change == Change.NONE) {
+            return;
+        }
+        if (change == Change.NEW_SCHEDULE) {
+            firstTime.reschedule(control.schedule(), clock.instant());
+        }
+        start();
+        // The time of a run in progress would be reported as missed.
+        if (term != null && (history.current() == null || history.isIdleIn(term))) {
+            onTerm(term);
+        }
+    }
+
+    @Override
     public void onTerm(@Nullable Lease term) {
         if (term == null || isCancelled()) {
             return;
         }
         Instant first =
-                Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(future.next(), Schedule.NEVER));
+                Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(timer.next(), Schedule.NEVER));
         Instant missed = firstTime.missedBefore(first, term);
         // Before the first epoch, the application was only starting.
         if (missed != null && term.epoch() > 1) {

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class FirstTime {
     private final JobHistory history;
-    private final Schedule schedule;
     private final LeaseJobs jobs;
-    private final Instant time;
+    private Schedule schedule;
+    private Instant time;
     private boolean hasLed;
 
     FirstTime(JobHistory history, Schedule schedule, LeaseJobs jobs, Instant start) {
@@ -25,6 +25,11 @@ final class FirstTime {
         this.schedule = schedule;
         this.jobs = jobs;
         this.time = schedule.first(start);
+    }
+
+    void reschedule(Schedule next, Instant now) {
+        schedule = next;
+        time = next.first(now);
     }
 
     /**

@@ -4,9 +4,7 @@ import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
 import java.time.Clock;
 import java.time.Instant;
-import java.util.concurrent.ScheduledFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,14 +20,13 @@ final class IntervalJob implements ScheduledJob {
     private final JobControl control;
     private final JobHistory history;
     private final JobTask task;
-    private final Schedule.Interval schedule;
     private final TaskScheduler scheduler;
     private final Clock clock;
     private final BooleanSupplier leads;
-    private final JobFuture future;
+    private final JobTimer timer;
 
     /** The number of the timer whose calls may run. */
-    private long timer;
+    private long generation;
 
     private boolean called;
 
@@ -38,25 +35,39 @@ final class IntervalJob implements ScheduledJob {
 
     private @Nullable Lease ranIn;
 
-    IntervalJob(
-            JobControl control,
-            Schedule.Interval schedule,
-            TaskScheduler scheduler,
-            Clock clock,
-            BooleanSupplier leads) {
+    IntervalJob(JobControl control, TaskScheduler scheduler, Clock clock, BooleanSupplier leads) {
         this.control = control;
         this.history = control.history();
         this.task = control.task();
-        this.schedule = schedule;
         this.scheduler = scheduler;
         this.clock = clock;
         this.leads = leads;
-        this.future = control.future();
+        this.timer = control.timer();
     }
 
-    /** Starts the first timer, as Spring has asked for it. */
-    void schedule(Function<Runnable, ? extends @Nullable ScheduledFuture<?>> asRequested) {
-        future.follow(asRequested.apply(task.forScheduler(() -> call(0))));
+    private Schedule.Interval schedule() {
+        return (Schedule.Interval) control.schedule();
+    }
+
+    /** Starts the timer as Spring has asked for it. */
+    void start() {
+        long own = reset();
+        timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(own))));
+    }
+
+    private synchronized long reset() {
+        timer.cancelNext();
+        called = false;
+        startedAsLeader = false;
+        ranIn = null;
+        return ++generation;
+    }
+
+    /** Each instance of the bean begins with its initial delay, as in plain Spring. */
+    @Override
+    public void onNewBean(Change change, @Nullable Lease term) {
+        start();
+        onTerm(term);
     }
 
     private void call(long byTimer) {
@@ -75,10 +86,10 @@ final class IntervalJob implements ScheduledJob {
 
     /** A call can arrive while a term begins. It either runs and keeps its timer, or is skipped for the new timer's call. */
     private synchronized boolean admit(long byTimer, Lease term) {
-        if (byTimer == timer) {
+        if (byTimer == generation) {
             ranIn = term;
         }
-        return byTimer == timer;
+        return byTimer == generation;
     }
 
     @Override
@@ -94,7 +105,7 @@ final class IntervalJob implements ScheduledJob {
         Instant last = record.failedTime();
         if (last != null) {
             history.missed(term, last, "To repeat it, set catchUp in its @LeaderOnly");
-            due = schedule.after(last, record.updated());
+            due = schedule().after(last, record.updated());
         }
         restart(term, due);
     }
@@ -102,15 +113,15 @@ final class IntervalJob implements ScheduledJob {
     /** The time of the run with which this instance begins, whatever the record says. Null if there is none to come. */
     private synchronized @Nullable Instant firstRunOfAStart() {
         if (!called) {
-            return future.next();
+            return timer.next();
         }
         return startedAsLeader && ranIn == null ? clock.instant() : null;
     }
 
     /** A run in every term would multiply the runs. None at all would let frequent deploys starve the job. */
     private synchronized Instant firstWithoutRecord() {
-        Instant next = future.next();
-        return ranIn == null || next == null ? schedule.first(clock.instant()) : next;
+        Instant next = timer.next();
+        return ranIn == null || next == null ? schedule().first(clock.instant()) : next;
     }
 
     /** Leaves the timer alone within its initial delay, and if it has begun a run in this term. */
@@ -120,16 +131,14 @@ final class IntervalJob implements ScheduledJob {
         }
         Instant now = clock.instant();
         // The record may come from a clock that is ahead.
-        Instant latest = startedAsLeader && ranIn == null ? now : now.plus(schedule.period());
+        Instant latest =
+                startedAsLeader && ranIn == null ? now : now.plus(schedule().period());
         Instant start = due.isBefore(now) ? now : due.isAfter(latest) ? latest : due;
-        long next = timer + 1;
+        long next = generation + 1;
         Runnable calls = task.forScheduler(() -> call(next));
         try {
-            future.follow(
-                    schedule.isFixedRate()
-                            ? scheduler.scheduleAtFixedRate(calls, start, schedule.period())
-                            : scheduler.scheduleWithFixedDelay(calls, start, schedule.period()));
-            timer = next;
+            timer.follow(schedule().submit(scheduler, calls, start));
+            generation = next;
         } catch (RuntimeException e) {
             LOG.warn("{}: the scheduler has refused the job {}: {}", term, history.name(), e.toString());
         }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -38,6 +39,11 @@ public final class JobConfigurer implements SchedulingConfigurer {
     /** A scope can replace a bean, and with it the bean's schedules. */
     private final Map<String, MethodSchedules> byName = new ConcurrentHashMap<>();
 
+    private final Map<String, Map<Integer, JobSlot>> slotsByName = new ConcurrentHashMap<>();
+
+    /** The late beans by their creating thread and task. After a refresh, requests can create several at once. */
+    private final Map<Thread, Map<String, MethodSchedules>> lateByThread = new WeakHashMap<>();
+
     private @Nullable ScheduledTaskRegistrar registrar;
     private boolean hasJobs;
     private boolean installed;
@@ -49,16 +55,22 @@ public final class JobConfigurer implements SchedulingConfigurer {
         this.closed = closed;
     }
 
-    /** To be called just before Spring creates the method's tasks. */
-    public void add(JobMethod method) {
+    /**
+     * To be called just before Spring creates the method's tasks.
+     *
+     * @param sharesJobs whether all instances with the bean's name have the same jobs
+     */
+    public void add(JobMethod method, boolean sharesJobs) {
         oneTime.add(method);
         if (method.schedules() == 0) {
             install();
             return;
         }
-        MethodSchedules schedules = new MethodSchedules(method);
+        Map<Integer, JobSlot> fresh = new ConcurrentHashMap<>();
+        MethodSchedules schedules = new MethodSchedules(
+                method, sharesJobs ? slotsByName.computeIfAbsent(method.name(), name -> fresh) : fresh);
         if (register(schedules)) {
-            addDisabled(schedules, false);
+            resolve(schedules, false);
         }
     }
 
@@ -67,8 +79,11 @@ public final class JobConfigurer implements SchedulingConfigurer {
         JobMethod method = schedules.method();
         List<MethodSchedules> known = byTask.computeIfAbsent(method.taskName(), task -> new ArrayList<>());
         if (registrar != null) {
-            // Tasks are now scheduled at once, so all earlier beans have theirs.
+            // Tasks are now scheduled at once, on the thread that creates their bean.
             known.clear();
+            lateByThread
+                    .computeIfAbsent(Thread.currentThread(), thread -> new HashMap<>())
+                    .put(method.taskName(), schedules);
         }
         known.add(schedules);
         byName.put(method.name(), schedules);
@@ -78,17 +93,18 @@ public final class JobConfigurer implements SchedulingConfigurer {
     }
 
     /** Holds no lock, because an expression can create beans. */
-    private void addDisabled(MethodSchedules schedules, boolean cronFirst) {
+    private void resolve(MethodSchedules schedules, boolean cronFirst) {
         JobMethod method = schedules.method();
         BooleanSupplier cancelled = () -> closed.getAsBoolean() || !schedules.equals(byName.get(method.name()));
-        for (int number : schedules.findDisabled(values, cronFirst)) {
+        schedules.resolve(values, cronFirst).forEach((number, slot) -> {
             if (method.lease() != null) {
-                DisabledJob unused = method.lease()
-                        .get()
-                        .jobs()
-                        .add(method.name(), number, name -> new DisabledJob(schedules, name, cancelled));
+                slot.switchOff(
+                        method.lease().get().jobs(),
+                        method,
+                        number,
+                        name -> new DisabledJob(schedules, name, cancelled));
             }
-        }
+        });
     }
 
     /** Changes the proxies before the application uses them. */
@@ -108,7 +124,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
             install();
             existing = byTask.values().stream().flatMap(List::stream).toList();
         }
-        existing.forEach(schedules -> addDisabled(schedules, true));
+        existing.forEach(schedules -> resolve(schedules, true));
     }
 
     private synchronized void install() {
@@ -148,8 +164,10 @@ public final class JobConfigurer implements SchedulingConfigurer {
 
     /** Several beans can share a method. Spring schedules them in the order in which they were created. */
     private synchronized @Nullable MethodSchedules methodOf(Runnable task, Object schedule) {
+        MethodSchedules late =
+                lateByThread.getOrDefault(Thread.currentThread(), Map.of()).get(task.toString());
         MethodSchedules found = null;
-        for (MethodSchedules known : byTask.getOrDefault(task.toString(), List.of())) {
+        for (MethodSchedules known : late != null ? List.of(late) : byTask.getOrDefault(task.toString(), List.of())) {
             found = known;
             if (known.claim(schedule)) {
                 break;

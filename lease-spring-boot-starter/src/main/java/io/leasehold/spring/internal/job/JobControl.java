@@ -33,38 +33,39 @@ final class JobControl implements LeaseJobs.Control {
 
     private final JobHistory history;
     private final JobTask task;
-    private final Schedule schedule;
     private final Pauses pauses;
     private final TaskScheduler scheduler;
     private final Clock clock;
-    private final JobFuture future;
+    private final JobTimer timer;
     private final List<Attempt> attempts = new ArrayList<>();
     private final AtomicBoolean postponed = new AtomicBoolean();
 
     /** Only the latest request may begin, so that requests don't pile up in a busy scheduler. */
     private @Nullable ScheduledRun latestRequest;
 
-    JobControl(
-            JobHistory history, JobTask task, Schedule schedule, Pauses pauses, TaskScheduler scheduler, Clock clock) {
+    JobControl(JobHistory history, JobTask task, Pauses pauses, TaskScheduler scheduler, Clock clock) {
         this.history = history;
         this.task = task;
-        this.schedule = schedule;
         this.pauses = pauses;
         this.scheduler = scheduler;
         this.clock = clock;
-        this.future = new JobFuture(clock);
+        this.timer = new JobTimer(clock);
     }
 
     JobHistory history() {
         return history;
     }
 
-    JobFuture future() {
-        return future;
+    JobTimer timer() {
+        return timer;
     }
 
     JobTask task() {
         return task;
+    }
+
+    Schedule schedule() {
+        return task.definition().schedule();
     }
 
     boolean isPaused() {
@@ -143,11 +144,12 @@ final class JobControl implements LeaseJobs.Control {
         Instant requested = Objects.requireNonNullElse(asOf, now);
         if (requested.isAfter(now.plus(MAX_CLOCK_LEAD)) || requested.isBefore(Instant.EPOCH)) {
             throw new IllegalArgumentException(
-                    "The time " + requested + " is in the future or before 1970. The leader's clock shows " + now
+                    "The time " + requested + " is in the timer or before 1970. The leader's clock shows " + now
                             + ". Give the current time or a past scheduled time");
         }
         ScheduledRun run;
         RunChoice choice;
+        Schedule schedule = schedule();
         synchronized (this) {
             if (!attempts.isEmpty() || task.endOfRunningCall() != null) {
                 return new LeaseJobs.Reply(new JobRun(Outcome.ALREADY_RUNNING, requested), "");
@@ -160,7 +162,7 @@ final class JobControl implements LeaseJobs.Control {
             if (!choice.request().isExtra() && !choice.time().isBefore(schedule.after(record.next(), record.next()))) {
                 history.missed(term, record.next(), "A later scheduled run replaces it");
             }
-            run = new ScheduledRun(history, choice.time(), (own, in) -> term.equals(in), future::isCancelled);
+            run = new ScheduledRun(history, choice.time(), (own, in) -> term.equals(in), timer::isCancelled);
             run.markRequested(choice.request());
             latestRequest = run;
         }
@@ -187,13 +189,13 @@ final class JobControl implements LeaseJobs.Control {
 
     @Override
     public void warnOfLongWait() {
-        task.warnOfLongWait(history.name(), !isPaused() && future.isDue());
+        task.warnOfLongWait(history.name(), !isPaused() && timer.isDue());
     }
 
     private void submit(ScheduledRun run) {
         Future<?> unused = scheduler.schedule(
                 task.forScheduler(() -> {
-                    if (!future.isCancelled()) {
+                    if (!timer.isCancelled()) {
                         run(run);
                     }
                 }),

@@ -28,8 +28,8 @@ final class JobHistory implements LeaseJobs.History {
 
     private final String name;
     private final RecordEntry entry;
-    private final Schedule schedule;
-    private final Mode mode;
+    private volatile Schedule schedule;
+    private volatile Mode mode;
     private final Clock clock;
     private final RunCounts counts;
     private final Object writing = new Object();
@@ -46,13 +46,16 @@ final class JobHistory implements LeaseJobs.History {
     /** The latest time that has found the method running, until that run ends. */
     private @Nullable Instant skipped;
 
+    /** When the schedule has changed. Null once the record follows it, which it can't do during a run. */
+    private @Nullable Instant changed;
+
     JobHistory(RecordEntry entry, Schedule schedule, Mode mode, Clock clock, CallLimit limit) {
         this.name = entry.name();
         this.entry = entry;
         this.schedule = schedule;
         this.mode = mode;
         this.clock = clock;
-        this.counts = new RunCounts(name, schedule, limit);
+        this.counts = new RunCounts(name, limit);
     }
 
     String name() {
@@ -88,6 +91,30 @@ final class JobHistory implements LeaseJobs.History {
             }
         }
         return opened;
+    }
+
+    /** Keeps the completed runs and the counts. The record is written by the run in progress, or by {@link #beginTerm}. */
+    synchronized void reschedule(Schedule next, Mode nextMode) {
+        schedule = next;
+        mode = nextMode;
+        unwritten &= isStored();
+        changed = clock.instant();
+        if (!counts.isRunning()) {
+            followChange();
+        }
+    }
+
+    private void followChange() {
+        if (record != null && changed != null) {
+            record = adapted(record);
+        }
+        changed = null;
+    }
+
+    private JobRecord adapted(JobRecord before) {
+        return changed == null
+                ? before
+                : before.withSchedule(schedule.id(), schedule.afterChange(before, changed), clock.instant());
     }
 
     /** The record stays as it is. A write could fail the application's transactions, or hide a run that is really missed. */
@@ -207,6 +234,9 @@ final class JobHistory implements LeaseJobs.History {
 
     private synchronized void count(boolean failed) {
         counts.end(clock.instant(), failed);
+        // The schedule can change while the run's record is being written.
+        unwritten |= changed != null && isStored();
+        followChange();
     }
 
     /** Returns whether the run has failed. */
@@ -221,6 +251,7 @@ final class JobHistory implements LeaseJobs.History {
         } else {
             record = failed ? Objects.requireNonNull(record).withFailure(run, clock.instant()) : completed(run, false);
         }
+        followChange();
         return failed;
     }
 
@@ -231,8 +262,8 @@ final class JobHistory implements LeaseJobs.History {
         // An overtaken run changes only the field "updated", which later shows whether it has committed.
         return isOvertaken(time)
                 ? before.withSchedule(before.schedule(), before.next(), now)
-                : before.withCompletion(
-                        run, run.request() == null ? following(time, now) : schedule.after(time, now), threw, now);
+                : adapted(before.withCompletion(
+                        run, run.request() == null ? following(time, now) : schedule.after(time, now), threw, now));
     }
 
     /** Asynchronous runs can end in any order. */
@@ -281,7 +312,7 @@ final class JobHistory implements LeaseJobs.History {
         }
     }
 
-    private synchronized boolean isIdleIn(Lease current) {
+    synchronized boolean isIdleIn(Lease current) {
         return !counts.isRunning() && current.equals(term);
     }
 
@@ -352,6 +383,6 @@ final class JobHistory implements LeaseJobs.History {
     }
 
     synchronized JobStatus status(@Nullable Instant nextRun, boolean paused) {
-        return counts.status(current(), nextRun, paused, clock.instant());
+        return counts.status(schedule, current(), nextRun, paused, clock.instant());
     }
 }

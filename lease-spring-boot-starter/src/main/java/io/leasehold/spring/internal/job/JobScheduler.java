@@ -21,8 +21,6 @@ final class JobScheduler implements TaskScheduler {
     /** A more frequent job would write too often, and an early run of it matters little. */
     private static final Duration SHORTEST_RECORDED_INTERVAL = Duration.ofSeconds(30);
 
-    private record Parts(LeaseWork lease, JobControl control, FirstTime first, Clock clock) {}
-
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
     private final Function<Runnable, List<String>> runningBeside;
@@ -54,11 +52,7 @@ final class JobScheduler implements TaskScheduler {
         if (method == null) {
             return delegate.schedule(task, trigger);
         }
-        return add(method, task, clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()), parts -> {
-            CronJob job = new CronJob(parts.control(), parts.first(), parts.clock());
-            job.schedule(delegate, trigger);
-            return job;
-        });
+        return add(method, task, clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()));
     }
 
     @Override
@@ -68,71 +62,63 @@ final class JobScheduler implements TaskScheduler {
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, Instant startTime, Duration period) {
-        return interval(task, startTime, period, true, run -> delegate.scheduleAtFixedRate(run, startTime, period));
+        return interval(task, new Schedule.Interval(startTime, period, true));
     }
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, Duration period) {
-        return interval(task, Instant.MIN, period, true, run -> delegate.scheduleAtFixedRate(run, period));
+        return interval(task, new Schedule.Interval(Instant.MIN, period, true));
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Instant startTime, Duration delay) {
-        return interval(task, startTime, delay, false, run -> delegate.scheduleWithFixedDelay(run, startTime, delay));
+        return interval(task, new Schedule.Interval(startTime, delay, false));
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Duration delay) {
-        return interval(task, Instant.MIN, delay, false, run -> delegate.scheduleWithFixedDelay(run, delay));
+        return interval(task, new Schedule.Interval(Instant.MIN, delay, false));
     }
 
-    private ScheduledFuture<?> interval(
-            Runnable task,
-            Instant start,
-            Duration period,
-            boolean isFixedRate,
-            Function<Runnable, ScheduledFuture<?>> scheduler) {
-        Schedule.Interval schedule = new Schedule.Interval(start, period, isFixedRate);
+    private ScheduledFuture<?> interval(Runnable task, Schedule.Interval schedule) {
         MethodSchedules method = methods.apply(task, schedule.id());
-        if (method == null) {
-            return scheduler.apply(task);
-        }
-        return add(method, task, clock -> schedule, parts -> {
-            IntervalJob job = new IntervalJob(
-                    parts.control(),
-                    schedule,
-                    delegate,
-                    parts.clock(),
-                    parts.lease().admission()::isOpen);
-            job.schedule(scheduler);
-            return job;
-        });
+        return method == null ? schedule.submit(delegate, task) : add(method, task, clock -> schedule);
     }
 
-    private ScheduledFuture<?> add(
-            MethodSchedules schedules,
-            Runnable springTask,
-            Function<Clock, Schedule> times,
-            Function<Parts, ScheduledJob> withoutCatchUp) {
+    private ScheduledFuture<?> add(MethodSchedules schedules, Runnable task, Function<Clock, Schedule> times) {
         JobMethod method = schedules.method();
         LeaseWork lease = Objects.requireNonNull(method.lease()).get();
-        JobTask task =
-                new JobTask(springTask, method, lease, new ThreadWait(lease, () -> runningBeside.apply(springTask)));
-        Clock clock = clockOf(task);
+        JobTask.advise(method);
+        Clock clock = clockOf(method, task);
         Schedule schedule = times.apply(clock);
-        Duration catchUp = method.catchUp();
-        Mode mode = catchUp == null ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
-        return lease.jobs()
-                .add(method.name(), 1, name -> {
-                    JobHistory history = new JobHistory(schedules.entry(name), schedule, mode, clock, method.limit());
-                    FirstTime first = new FirstTime(history, schedule, lease.jobs(), clock.instant());
-                    JobControl control = new JobControl(
-                            history, task, schedule, lease.admission().pauses(), delegate, clock);
-                    return catchUp == null
-                            ? withoutCatchUp.apply(new Parts(lease, control, first, clock))
-                            : new CatchUpJob(control, first, schedule, catchUp, delegate, clock);
-                })
+        Mode mode = method.catchUp() == null ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
+        JobDefinition definition = new JobDefinition(task, method, lease, schedule, mode);
+        return schedules
+                .takeSlot(schedule)
+                .schedule(lease.jobs(), definition, name -> create(definition, schedules.entry(name), clock))
+                .timer()
                 .future();
+    }
+
+    private ScheduledJob create(JobDefinition definition, RecordEntry entry, Clock clock) {
+        LeaseWork lease = definition.lease();
+        Schedule schedule = definition.schedule();
+        JobTask task = new JobTask(definition, new ThreadWait(lease, () -> runningBeside.apply(definition.task())));
+        JobHistory history = new JobHistory(
+                entry, schedule, definition.mode(), clock, definition.method().limit());
+        FirstTime first = new FirstTime(history, schedule, lease.jobs(), clock.instant());
+        JobControl control = new JobControl(history, task, lease.admission().pauses(), delegate, clock);
+        if (definition.mode() == Mode.CAUGHT_UP) {
+            return new CatchUpJob(control, first, delegate, clock);
+        }
+        if (schedule instanceof Schedule.Cron) {
+            CronJob job = new CronJob(control, first, delegate, clock);
+            job.start();
+            return job;
+        }
+        IntervalJob job = new IntervalJob(control, delegate, clock, lease.admission()::isOpen);
+        job.start();
+        return job;
     }
 
     private Mode modeOf(Schedule schedule, LeaseWork lease) {
@@ -142,9 +128,9 @@ final class JobScheduler implements TaskScheduler {
     }
 
     /** Spring's router hides the clock of the scheduler that it selects for a task, but a trigger gets to see it. */
-    private Clock clockOf(JobTask task) {
+    private Clock clockOf(JobMethod method, Runnable task) {
         AtomicReference<Clock> clock = new AtomicReference<>(delegate.getClock());
-        ScheduledFuture<?> unused = delegate.schedule(task.forScheduler(() -> {}), context -> {
+        ScheduledFuture<?> unused = delegate.schedule(new JobRunnable(method, task, () -> false, () -> {}), context -> {
             clock.set(context.getClock());
             return null;
         });

@@ -20,17 +20,22 @@ final class JobTask {
     private static final ThreadLocal<@Nullable Call> PENDING = new ThreadLocal<>();
     private static final Advisor ADVISOR = new ScheduledCalls();
 
-    private final Runnable task;
-    private final JobMethod job;
     private final LeaseWork lease;
     private final ThreadWait threadWait;
+    private volatile JobDefinition definition;
 
-    JobTask(Runnable task, JobMethod job, LeaseWork lease, ThreadWait threadWait) {
-        this.task = task;
-        this.job = job;
-        this.lease = lease;
+    JobTask(JobDefinition definition, ThreadWait threadWait) {
+        this.definition = definition;
+        this.lease = definition.lease();
         this.threadWait = threadWait;
-        advise(job);
+    }
+
+    JobDefinition definition() {
+        return definition;
+    }
+
+    void redefine(JobDefinition next) {
+        definition = next;
     }
 
     /**
@@ -66,9 +71,10 @@ final class JobTask {
         if (lease.jobs().areHeldBack() && run.requested() == null) {
             return;
         }
-        PENDING.set(new Call(job, run));
+        JobDefinition current = definition;
+        PENDING.set(new Call(current.method(), run));
         try {
-            task.run();
+            current.task().run();
             if (PENDING.get() != null) {
                 run.warnOfLostCall();
             }
@@ -101,6 +107,7 @@ final class JobTask {
 
     @Nullable
     CompletableFuture<Void> endOfRunningCall() {
+        JobMethod job = definition.method();
         Object target = AopProxyUtils.getSingletonTarget(job.bean());
         if (target != null && job.bean() instanceof Advised proxy) {
             for (Advisor advisor : proxy.getAdvisors()) {
@@ -119,7 +126,12 @@ final class JobTask {
 
     /** @param isSpent whether the action no longer calls the method */
     Runnable forScheduler(Runnable action, BooleanSupplier isSpent) {
-        return new JobRunnable(job, task, () -> isStandby() || isSpent.getAsBoolean(), () -> threadWait.run(action));
+        JobDefinition current = definition;
+        return new JobRunnable(
+                current.method(),
+                current.task(),
+                () -> isStandby() || isSpent.getAsBoolean(),
+                () -> threadWait.run(action));
     }
 
     /** A free thread wouldn't help on a standby, or while the method is running. */

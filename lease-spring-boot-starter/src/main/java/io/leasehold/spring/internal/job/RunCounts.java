@@ -13,7 +13,6 @@ final class RunCounts {
     private static final Duration LONG_RUN = Duration.ofHours(1);
 
     private final String name;
-    private final Schedule schedule;
     private final CallLimit limit;
     private int running;
     private Instant begun = Instant.MIN;
@@ -22,9 +21,8 @@ final class RunCounts {
     private long failures;
     private long missed;
 
-    RunCounts(String name, Schedule schedule, CallLimit limit) {
+    RunCounts(String name, CallLimit limit) {
         this.name = name;
-        this.schedule = schedule;
         this.limit = limit;
     }
 
@@ -53,7 +51,8 @@ final class RunCounts {
     }
 
     /** @param record null unless this instance leads */
-    JobStatus status(@Nullable JobRecord record, @Nullable Instant nextRun, boolean paused, Instant now) {
+    JobStatus status(
+            Schedule schedule, @Nullable JobRecord record, @Nullable Instant nextRun, boolean paused, Instant now) {
         boolean isDelay = schedule instanceof Schedule.Interval interval && !interval.isFixedRate();
         Duration overdue = Duration.ZERO;
         if (record != null && !paused) {

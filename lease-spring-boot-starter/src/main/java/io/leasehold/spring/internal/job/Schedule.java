@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Objects;
+import java.util.concurrent.ScheduledFuture;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.scheduling.support.SimpleTriggerContext;
 
@@ -80,6 +82,22 @@ sealed interface Schedule {
 
     /** A fixed rate or delay. It starts at the end of the initial delay. */
     record Interval(Instant start, Duration period, boolean isFixedRate) implements Schedule {
+        /** Schedules a task with the initial delay. A start of {@link Instant#MIN} stands for none. */
+        ScheduledFuture<?> submit(TaskScheduler scheduler, Runnable task) {
+            if (!start.equals(Instant.MIN)) {
+                return submit(scheduler, task, start);
+            }
+            return isFixedRate
+                    ? scheduler.scheduleAtFixedRate(task, period)
+                    : scheduler.scheduleWithFixedDelay(task, period);
+        }
+
+        ScheduledFuture<?> submit(TaskScheduler scheduler, Runnable task, Instant first) {
+            return isFixedRate
+                    ? scheduler.scheduleAtFixedRate(task, first, period)
+                    : scheduler.scheduleWithFixedDelay(task, first, period);
+        }
+
         @Override
         public Instant first(Instant now) {
             return start.isAfter(now) ? start : now;

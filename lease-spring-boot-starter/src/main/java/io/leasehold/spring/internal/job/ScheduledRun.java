@@ -39,6 +39,7 @@ public final class ScheduledRun {
     private volatile boolean returned;
 
     private volatile boolean succeeded;
+    private volatile boolean cutOff;
 
     private final AtomicBoolean attempting = new AtomicBoolean();
     private volatile @Nullable Runnable onStoreFailure;
@@ -107,6 +108,11 @@ public final class ScheduledRun {
     boolean repeats() {
         JobRecord.Request request = requested;
         return request != null && request.repeats();
+    }
+
+    /** Whether the latest attempt has failed while the job was cancelled or the term was ending. */
+    boolean wasCutOff() {
+        return cutOff;
     }
 
     boolean hasBegun() {
@@ -197,6 +203,7 @@ public final class ScheduledRun {
         begunIn = term;
         joined = null;
         returned = false;
+        cutOff = false;
         retryable.set(false);
         history.begin(time);
         TIME.set(time);
@@ -218,6 +225,7 @@ public final class ScheduledRun {
             StoreFailures failures = storeFailures;
             boolean failedByStore =
                     thrown != null && failures != null && failures.include(thrown, history.isUnwritten());
+            cutOff = isCutOff(term) && !history.hasCompleted(time);
             // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
             retryable.set(failedByStore && !isCutOff(term) && !history.hasCompleted(time));
         }

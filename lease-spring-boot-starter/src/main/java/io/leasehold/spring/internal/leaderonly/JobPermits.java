@@ -43,6 +43,7 @@ final class JobPermits {
     /**
      * Creates the permit of the current thread's call. It has to be released even if it wasn't acquired.
      *
+     * @param bean identifies the bean, across all instances that replace each other
      * @param nested whether the call is part of the leader's work, which may keep its connection for longer
      */
     Permit newPermit(
@@ -59,7 +60,7 @@ final class JobPermits {
     CompletableFuture<Void> endOfCall(Object bean, LeaderOnlyMethod method) {
         synchronized (queue) {
             return queue.stream()
-                    .filter(call -> call.bean == bean && call.method.equals(method) && call.term.isHeld())
+                    .filter(call -> call.isFor(bean, method) && call.term.isHeld())
                     .findFirst()
                     .map(call -> call.released)
                     .orElse(null);
@@ -231,9 +232,15 @@ final class JobPermits {
             released.complete(null);
         }
 
+        /** Compares the names, because a job has no parameters, and a replaced bean may have another class. */
+        private boolean isFor(@Nullable Object otherBean, LeaderOnlyMethod other) {
+            return bean == otherBean
+                    && method.method().getName().equals(other.method().getName());
+        }
+
         private @Nullable Permit holder() {
             return queue.stream()
-                    .filter(other -> other.bean == bean && other.method.equals(method) && other.term.equals(term))
+                    .filter(other -> other.isFor(bean, method) && other.term.equals(term))
                     .findFirst()
                     .orElse(null);
         }

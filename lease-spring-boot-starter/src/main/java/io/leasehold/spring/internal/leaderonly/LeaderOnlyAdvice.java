@@ -47,6 +47,8 @@ public final class LeaderOnlyAdvice {
     private final ChannelMessages channelMessages = new ChannelMessages();
     private final Map<LeaderOnlyMethod, Boolean> exclusive = new ConcurrentHashMap<>();
     private final SkippedCalls skipped = new SkippedCalls();
+    private final Advisor firstCheck = newFirstCheck(null);
+    private final Map<String, Advisor> firstChecksByBean = new ConcurrentHashMap<>();
     private final Advisor lastCheck = new DefaultPointcutAdvisor(
             new Methods(method -> method.isAdvised() || (method.annotation() != null && method.isListener())),
             (MethodInterceptor) this::checkAgain);
@@ -60,7 +62,24 @@ public final class LeaderOnlyAdvice {
     }
 
     public Advisor firstCheck() {
-        return new DefaultPointcutAdvisor(new Methods(LeaderOnlyMethod::isAdvised), new FirstCheck());
+        return firstCheck;
+    }
+
+    private Advisor newFirstCheck(@Nullable Object identity) {
+        return new DefaultPointcutAdvisor(new Methods(LeaderOnlyMethod::isAdvised), new FirstCheck(identity));
+    }
+
+    /** Lets each job of the bean run once at a time across all instances with this name. */
+    public void sharePermits(String name, Object bean) {
+        if (bean instanceof Advised proxy && !proxy.isFrozen()) {
+            Advisor shared = firstChecksByBean.computeIfAbsent(name, absent -> newFirstCheck(new Object()));
+            if (proxy.indexOf(shared) < 0) {
+                proxy.replaceAdvisor(firstCheck, shared);
+            } else {
+                // The proxy itself was initialized again.
+                proxy.removeAdvisor(firstCheck);
+            }
+        }
     }
 
     /** Adds the second check if the bean has other advice. */
@@ -114,7 +133,7 @@ public final class LeaderOnlyAdvice {
         }
     }
 
-    private @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+    private @Nullable Object invoke(MethodInvocation invocation, @Nullable Object bean) throws Throwable {
         LeaderOnlyMethod annotated = methodOf(invocation);
         LeaseWork lease = leases.resolve(annotated);
         Queued queued =
@@ -137,7 +156,7 @@ public final class LeaderOnlyAdvice {
                 CutOff.noteCallersTransaction(invocation);
             }
             if (exclusive.computeIfAbsent(annotated, LeaderOnlyMethod::isExclusive)) {
-                return runAlone(term, invocation, annotated, nested);
+                return runAlone(term, invocation, bean, annotated, nested);
             }
             return channelMessages.arriveAt(annotated)
                     ? channelMessages.handle(invocation, annotated, lease)
@@ -148,10 +167,11 @@ public final class LeaderOnlyAdvice {
     }
 
     private @Nullable Object runAlone(
-            Lease term, MethodInvocation invocation, LeaderOnlyMethod annotated, boolean nested) throws Throwable {
+            Lease term, MethodInvocation invocation, @Nullable Object bean, LeaderOnlyMethod annotated, boolean nested)
+            throws Throwable {
         LeaseWork lease = leases.resolve(annotated);
         ScheduledRun run = ScheduledRun.of(invocation);
-        JobPermits.Permit permit = permits.newPermit(term, invocation.getThis(), annotated, nested, new RunEnd(run));
+        JobPermits.Permit permit = permits.newPermit(term, bean, annotated, nested, new RunEnd(run));
         boolean acquired = false;
         try {
             boolean yields = run != null && !run.waitsForOtherRun();
@@ -267,16 +287,23 @@ public final class LeaderOnlyAdvice {
     }
 
     private final class FirstCheck implements MethodInterceptor, ExclusiveCalls {
+        /** Null if each instance has jobs of its own. */
+        private final @Nullable Object identity;
+
+        FirstCheck(@Nullable Object identity) {
+            this.identity = identity;
+        }
+
         @Override
         public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-            return LeaderOnlyAdvice.this.invoke(invocation);
+            return LeaderOnlyAdvice.this.invoke(invocation, identity == null ? invocation.getThis() : identity);
         }
 
         @Override
         public @Nullable CompletableFuture<Void> endOfCall(Object target, Method method) {
             Class<?> type = AopUtils.getTargetClass(target);
             LeaderOnlyMethod annotated = new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(method, type));
-            CompletableFuture<Void> end = permits.endOfCall(target, annotated);
+            CompletableFuture<Void> end = permits.endOfCall(identity == null ? target : identity, annotated);
             return end == null || annotated.isAsync() ? null : end;
         }
     }

@@ -37,6 +37,7 @@ public final class LeaderOnlyRegistry {
     private final MessageSources sources;
     private final boolean interceptsMethods;
     private final ScheduledMethods scheduled;
+    private final JobBeans jobBeans;
 
     private final CandidateClasses candidates = new CandidateClasses();
     private final Map<Class<?>, Boolean> isAnnotated = new ConcurrentHashMap<>();
@@ -51,6 +52,7 @@ public final class LeaderOnlyRegistry {
         this.sources = new MessageSources(beans, methods);
         this.interceptsMethods = isEnabled("lease.leader-only.enabled");
         this.scheduled = new ScheduledMethods(beans, leases, isEnabled("lease.job-records"));
+        this.jobBeans = new JobBeans(beans);
     }
 
     private boolean isEnabled(String property) {
@@ -149,9 +151,15 @@ public final class LeaderOnlyRegistry {
         return annotated;
     }
 
-    /** Registers the scheduled methods of a bean that has got its advice. */
-    public void addScheduled(String name, Object bean, Class<?> type) {
-        scheduled.add(name, bean, type);
+    public JobBeans jobBeans() {
+        return jobBeans;
+    }
+
+    /** Registers the scheduled methods of a bean that has got its advice. Returns whether its name identifies its jobs. */
+    public boolean addScheduled(String name, Object bean, Class<?> type) {
+        boolean sharesJobs = jobBeans.add(name, bean, type, scheduled.areIn(type));
+        scheduled.add(name, bean, type, sharesJobs);
+        return sharesJobs;
     }
 
     /** Checks the scheduled methods, and adds their outermost advice. To be called once all singletons exist. */

@@ -1,0 +1,311 @@
+package io.leasehold.spring.refresh;
+
+import static io.leasehold.spring.internal.job.JobCluster.at;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.spring.JobStatus;
+import io.leasehold.spring.internal.job.JobCluster;
+import io.leasehold.spring.internal.job.JobCluster.Instance;
+import io.leasehold.spring.refresh.RefreshedJobs.BoundCatchUp;
+import io.leasehold.spring.refresh.RefreshedJobs.BoundCron;
+import io.leasehold.spring.refresh.RefreshedJobs.Cron;
+import io.leasehold.spring.refresh.RefreshedJobs.Job;
+import io.leasehold.spring.refresh.RefreshedJobs.PerThread;
+import io.leasehold.spring.refresh.RefreshedJobs.Prototype;
+import io.leasehold.spring.refresh.RefreshedJobs.ScopedCatchUp;
+import io.leasehold.spring.refresh.RefreshedJobs.ScopedCron;
+import io.leasehold.spring.refresh.RefreshedJobs.ScopedPoller;
+import io.leasehold.spring.refresh.RefreshedJobs.Settings;
+import io.leasehold.spring.refresh.RefreshedJobs.SeveralSchedules;
+import io.leasehold.spring.refresh.RefreshedJobs.WithOrdinaryTask;
+import io.leasehold.spring.support.ManualScheduler;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.cloud.autoconfigure.ConfigurationPropertiesRebinderAutoConfiguration;
+import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
+import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.context.scope.refresh.RefreshScope;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.support.SimpleThreadScope;
+
+/** Refreshes an application as {@code /actuator/refresh} does. Each version of Spring and Spring Cloud takes other steps. */
+@NullMarked
+@Timeout(120)
+class RefreshTest {
+    private static final String NAME = "job.run";
+
+    private final JobCluster cluster = new JobCluster();
+
+    @Import({RefreshAutoConfiguration.class, ConfigurationPropertiesRebinderAutoConfiguration.class})
+    static class Cloud {}
+
+    static List<Class<?>> jobs() {
+        return List.of(ScopedCron.class, ScopedCatchUp.class, BoundCron.class, BoundCatchUp.class);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void aJobKeepsItsNameRecordCountsAndPause(Class<?> job) {
+        Instance leader = lead(job).runUntil("01 03:00");
+        refresh(refresh(refresh(leader))).runUntil("02 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
+        assertThat(leader.jobs())
+                .extracting(JobStatus::name, JobStatus::successes, JobStatus::missed)
+                .containsExactly(tuple(NAME, 2L, 0L));
+        assertThat(leader.stored().keySet())
+                .filteredOn(key -> key.contains("job/"))
+                .hasSize(1);
+
+        leader.lifecycle().pause(NAME);
+        refresh(refresh(leader).runUntil("03 12:00")).lifecycle().resume(NAME);
+        leader.runUntil("04 03:00");
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"), at("04 02:00"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void aRefreshDuringARunDoesNotRepeatIt(Class<?> job) {
+        Instance leader = lead(job);
+        duringRun(leader, "01 02:00", () -> refresh(leader).runUntil("01 02:10"));
+        duringRun(leader, "02 02:00", () -> refreshWithoutUse(leader));
+        use(leader).runUntil("03 03:00");
+
+        assertThat(cluster.attempts()).containsExactly(at("01 02:00"), at("02 02:00"), at("03 02:00"));
+        assertThat(cluster.runs()).isEqualTo(cluster.attempts());
+        assertThat(leader.job().missed()).isZero();
+    }
+
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void aChangedCronExpressionTakesEffectAndReachesTheNextLeader(Class<?> job) {
+        Instance leader = lead(job);
+        refresh(leader, "report.cron=0 0 4 * * *").runUntil("01 03:00");
+        duringRun(leader, "01 04:00", () -> refresh(leader.runUntil("01 06:00"), "report.cron=0 0 5 * * *"));
+        assertThat(leader.runUntil("01 07:00").job().nextRun()).isEqualTo(at("02 05:00"));
+        leader.stop();
+        cluster.set("report.cron=0 0 5 * * *");
+        Instance next = cluster.lead("01 07:00", job, Cloud.class).runUntil("02 07:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 04:00"), at("02 05:00"));
+        assertThat(next.job().missed()).isZero();
+    }
+
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void aScheduleCanBeSwitchedOffAndOn(Class<?> job) {
+        Instance leader = lead(job).runUntil("01 03:00");
+        assertThat(refresh(leader, "report.cron=-").runUntil("02 03:00").jobs()).isEmpty();
+        refresh(leader, "report.cron=0 0 2 * * *").runUntil("03 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("03 02:00"));
+        assertThat(leader.jobs())
+                .extracting(JobStatus::name, JobStatus::successes, JobStatus::missed)
+                .containsExactly(tuple(NAME, 2L, 0L));
+    }
+
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void aFailedRunIsRepeatedByAQueuedRequestButNotByARefresh(Class<?> job) {
+        Instance leader = lead(job);
+        cluster.inEachRun(() -> {
+            throw new IllegalStateException("The report has failed");
+        });
+        refresh(leader.runUntil("01 02:10")).runUntil("01 02:20");
+        assertThat(cluster.attempts()).hasSize(1);
+
+        cluster.inEachRun(() -> {});
+        leader.lifecycle().runJob(NAME);
+        refresh(leader).runUntil("01 03:00");
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    @Test
+    void aTimeThatPassesWithoutABeanIsCaughtUpAlsoInALaterTerm() {
+        Instance leader = lead(ScopedCatchUp.class);
+        use(refreshWithoutUse(leader).runUntil("01 03:00")).runUntil("01 04:00");
+        use(refreshWithoutUse(leader).rest().runUntil("02 03:00").resume()).runUntil("02 04:00");
+        refresh(leader.rest()).runUntil("03 03:00").resume().runUntil("03 04:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"), at("03 02:00"));
+    }
+
+    @Test
+    void aRunThatTheDestructionOfItsBeanRollsBackIsCaughtUp() {
+        Instance leader = lead(ScopedCatchUp.class);
+        cluster.inEachRun(() -> {
+            cluster.inEachRun(() -> {});
+            CompletableFuture.runAsync(() -> refreshWithoutUse(leader), RefreshTest::inThread)
+                    .join();
+            throw new IOException("The bean's client is closed");
+        });
+        use(leader.runUntil("01 02:10")).runUntil("01 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    @Test
+    void aPollerDoesNotOverlapItsEarlierInstanceAndGetsItsNewDelay() {
+        Instance leader = lead(ScopedPoller.class);
+        duringRun(leader, "01 00:00", () -> refresh(leader, "report.delay=PT2H").runUntil("01 00:10"));
+        leader.runUntil("01 04:30");
+
+        assertThat(cluster.attempts()).containsExactly(at("01 00:00"), at("01 02:00"), at("01 04:00"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {ScopedCron.class, BoundCron.class})
+    void aCallOfTheNewInstanceWaitsForTheRunOfTheOldOne(Class<?> job) throws Exception {
+        Instance leader = lead(job);
+        FutureTask<Boolean> call = new FutureTask<>(() -> {
+            leader.context().getBean("job", Job.class).run();
+            return true;
+        });
+        duringRun(leader, "01 02:00", () -> {
+            refresh(leader);
+            Thread caller = inThread(call);
+            await().until(() -> call.isDone() || caller.getState() == Thread.State.WAITING);
+            assertThat(cluster.attempts()).hasSize(1);
+        });
+
+        assertThat(call.get()).isTrue();
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), Instant.EPOCH);
+    }
+
+    @Test
+    void severalSchedulesOfAMethodKeepTheirNumbers() {
+        Instance leader = lead(SeveralSchedules.class);
+        List<JobStatus> before = leader.jobs();
+        assertThat(refresh(leader).jobs()).hasSize(3).isEqualTo(before);
+        assertThat(refresh(leader, "report.cron=-").jobs()).isEqualTo(before.subList(1, 3));
+        leader.runUntil("01 06:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 03:00"), at("01 05:00"));
+    }
+
+    @Test
+    void anOrdinaryTaskOfTheSameBeanIsNotMultiplied() {
+        refresh(refresh(lead(WithOrdinaryTask.class))).runUntil("01 03:00");
+
+        assertThat(cluster.runs()).containsExactly(Instant.EPOCH, at("01 02:00"));
+    }
+
+    @Test
+    void twoBeansOfAClassStayTwoJobs() {
+        Instance leader = refresh(leadWithTwo(ScopedCron.class));
+        leader.context().getBean("other", Job.class).use();
+        duringRun(leader, "01 02:00", () -> leader.runUntil("01 02:10"));
+
+        assertThat(leader.jobs())
+                .extracting(JobStatus::name, JobStatus::successes)
+                .containsExactly(tuple(NAME, 1L), tuple("other.run", 1L));
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aCopyThatFitsTwoBeansIsReportedAndReplacesNeither(CapturedOutput log) {
+        Instance leader = leadWithTwo(BoundCron.class);
+        leader.context().getBeanFactory().createBean(BoundCron.class);
+
+        assertThat(leader.jobs()).hasSize(3);
+        assertThat(log).contains("One of the beans [job, other] was copied without its name");
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Prototype.class, PerThread.class})
+    void instancesOfOtherScopesWorkSideBySide(Class<?> job) throws InterruptedException {
+        Instance leader = lead(job);
+        leader.context().getBeanFactory().registerScope("thread", new SimpleThreadScope());
+        use(leader);
+        inThread(() -> use(leader)).join();
+        duringRun(leader, "01 02:00", () -> leader.runUntil("01 02:10"));
+
+        assertThat(leader.jobs())
+                .extracting(JobStatus::name, JobStatus::successes)
+                .containsExactly(tuple(NAME, 1L), tuple(NAME + "#2", 1L));
+    }
+
+    @Test
+    void aSingletonJobSeesItsRefreshedSettings() {
+        Instance leader = cluster.lead("01 00:00", Cron.class, Settings.class, Cloud.class);
+        Settings settings = leader.context().getBean(Settings.class);
+        List<Integer> sizes = new ArrayList<>();
+        cluster.inEachRun(() -> sizes.add(settings.size()));
+        refreshWithoutUse(leader.runUntil("01 03:00"), "report.size=2").runUntil("02 03:00");
+
+        assertThat(sizes).containsExactly(1, 2);
+    }
+
+    private Instance lead(Class<?> job) {
+        return cluster.lead("01 00:00", job, Cloud.class);
+    }
+
+    private Instance leadWithTwo(Class<?> job) {
+        ManualScheduler scheduler = new ManualScheduler(at("01 00:00"));
+        AnnotationConfigApplicationContext context = cluster.prepare(job, Cloud.class);
+        context.registerBean("other", job);
+        context.registerBean("taskScheduler", ManualScheduler.class, () -> scheduler);
+        context.refresh();
+        return new Instance(context, scheduler).awaitLeading();
+    }
+
+    private static Instance refresh(Instance instance, String... properties) {
+        return use(refreshWithoutUse(instance, properties));
+    }
+
+    private static Instance refreshWithoutUse(Instance instance, String... properties) {
+        TestPropertyValues.of(properties).applyTo(instance.context());
+        instance.context().publishEvent(new EnvironmentChangeEvent(instance.context(), Set.of()));
+        instance.context().getBean(RefreshScope.class).refreshAll();
+        return instance;
+    }
+
+    private static Instance use(Instance instance) {
+        instance.context().getBean("job", Job.class).use();
+        return instance;
+    }
+
+    /** Begins the run that is due, and lets it end once another thread has performed the action. */
+    private void duringRun(Instance leader, String time, Runnable action) {
+        List<CompletableFuture<Void>> outcomes = new ArrayList<>();
+        cluster.inEachRun(() -> {
+            cluster.inEachRun(() -> {});
+            outcomes.add(CompletableFuture.runAsync(action, RefreshTest::inThread));
+            outcomes.get(0).join();
+        });
+        leader.scheduler().clock().skipTo(at(time));
+        leader.scheduler().dispatchNext(Runnable::run);
+        assertThat(outcomes).hasSize(1);
+        outcomes.get(0).join();
+    }
+
+    private static Thread inThread(Runnable task) {
+        Thread thread = new Thread(task);
+        thread.start();
+        return thread;
+    }
+}

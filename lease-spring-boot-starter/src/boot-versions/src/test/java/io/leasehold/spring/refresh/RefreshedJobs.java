@@ -1,0 +1,110 @@
+package io.leasehold.spring.refresh;
+
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.JobCluster.Work;
+import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
+import org.springframework.context.annotation.Scope;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.annotation.Transactional;
+
+/** The beans of {@link RefreshTest}. Unless a property says otherwise, their jobs run at 02:00. */
+@NullMarked
+final class RefreshedJobs {
+    private static final String CRON = "${report.cron:0 0 2 * * *}";
+
+    private RefreshedJobs() {}
+
+    abstract static class Job {
+        @Autowired
+        Work work;
+
+        /** A call makes the scope create the bean. */
+        public void use() {}
+
+        public abstract void run() throws Exception;
+    }
+
+    static class Cron extends Job {
+        @Override
+        @LeaderOnly
+        @Transactional
+        @Scheduled(cron = CRON, zone = "UTC")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    static class CatchUp extends Job {
+        @Override
+        @LeaderOnly(catchUp = "6h")
+        @Transactional
+        @Scheduled(cron = CRON, zone = "UTC")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    @RefreshScope
+    static class ScopedCron extends Cron {}
+
+    @RefreshScope
+    static class ScopedCatchUp extends CatchUp {}
+
+    @ConfigurationProperties("report")
+    static class BoundCron extends Cron {}
+
+    @ConfigurationProperties("report")
+    static class BoundCatchUp extends CatchUp {}
+
+    @Scope("prototype")
+    static class Prototype extends Cron {}
+
+    @Scope("thread")
+    static class PerThread extends Cron {}
+
+    @RefreshScope
+    static class ScopedPoller extends Job {
+        @Override
+        @LeaderOnly
+        @Transactional
+        @Scheduled(fixedDelayString = "${report.delay:PT1H}")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    /** At startup, Spring schedules the cron expressions first. Later, it follows the order of the annotations. */
+    @ConfigurationProperties("report")
+    static class SeveralSchedules extends Job {
+        @Override
+        @LeaderOnly
+        @Scheduled(fixedDelayString = "P1D", initialDelayString = "PT5H")
+        @Scheduled(cron = CRON, zone = "UTC")
+        @Scheduled(cron = "0 0 3 * * *", zone = "UTC")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    @ConfigurationProperties("report")
+    static class WithOrdinaryTask extends Cron {
+        @Scheduled(cron = "0 0 1 * * *", zone = "UTC")
+        public void onEveryInstance() throws Exception {
+            work.run();
+        }
+    }
+
+    @RefreshScope
+    static class Settings {
+        @Value("${report.size:1}")
+        int size;
+
+        public int size() {
+            return size;
+        }
+    }
+}

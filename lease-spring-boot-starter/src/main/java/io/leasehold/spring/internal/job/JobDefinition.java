@@ -1,0 +1,20 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.spring.internal.work.LeaseWork;
+
+/**
+ * What one instance of a bean contributes to a job.
+ *
+ * @param task Spring's task, which calls the method on that instance
+ */
+record JobDefinition(Runnable task, JobMethod method, LeaseWork lease, Schedule schedule, JobHistory.Mode mode) {
+
+    /** Whether the same {@link ScheduledJob} can run both. */
+    boolean isSameKindAs(JobDefinition other) {
+        return lease.equals(other.lease) && kind().equals(other.kind());
+    }
+
+    private Class<?> kind() {
+        return mode == JobHistory.Mode.CAUGHT_UP ? CatchUpJob.class : schedule.getClass();
+    }
+}
