@@ -42,16 +42,17 @@ final class FailureLog {
     }
 
     void addBatch(String firstId, int size, Throwable failure) {
-        addRetry(firstId, size, failure, "tries each one alone");
+        addRetry("batches", firstId, size, failure, "tries each one alone");
     }
 
     void addSplitBatch(String firstId, int size, Throwable failure) {
-        addRetry(firstId, size, failure, "retries them in smaller batches");
+        addRetry("batches", firstId, size, failure, "retries them in smaller batches");
     }
 
-    /** For a failure that {@code splitOn} names. */
+    /** For a failure that {@code splitOn} names. It is counted separately, so that split batches don't suppress its warning. */
     void addUnsplitBatch(String firstId, int size, Throwable failure) {
         addRetry(
+                "unsplit batches",
                 firstId,
                 size,
                 failure,
@@ -60,8 +61,8 @@ final class FailureLog {
     }
 
     /** If all retries succeed, only this entry shows why the listener is slow. */
-    private void addRetry(String firstId, int size, Throwable failure, String retry) {
-        entry(firstId, "batches with " + Causes.rootType(failure), failure)
+    private void addRetry(String kind, String firstId, int size, Throwable failure, String retry) {
+        entry(firstId, kind + " with " + Causes.rootType(failure), failure)
                 .log("Listener {} failed to handle a batch of {} messages, so it {}", listener, size, retry);
     }
 

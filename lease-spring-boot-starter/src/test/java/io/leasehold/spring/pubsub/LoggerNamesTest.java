@@ -92,6 +92,24 @@ class LoggerNamesTest {
         assertThat(events.list).extracting("throwableProxy.message").containsOnly("out of tea");
     }
 
+    @Test
+    void splitBatchesDoNotUseUpTheWarningsForUnsplitOnes() {
+        FailureLog log = new FailureLog("orders", TestClock.stopped().runtime(Runnable::run));
+        Exception failure = new IllegalStateException("out of tea");
+        List<String> ids = List.of("id-1", "id-2", "id-3", "id-4");
+
+        ids.forEach(id -> log.addSplitBatch(id, 4, failure));
+        ids.forEach(id -> log.addUnsplitBatch(id, 2, failure));
+        log.flush();
+
+        assertThat(events.list)
+                .filteredOn(event -> event.getFormattedMessage().contains("The batch isn't split"))
+                .map(event -> event.getLevel().toString())
+                .containsExactly("WARN", "WARN", "WARN", "DEBUG");
+        assertThat(events.list.get(8).getFormattedMessage())
+                .containsPattern("batches with \\S+=1, unsplit batches with \\S+=1");
+    }
+
     private List<String> entries() {
         return events.list.stream()
                 .map(event -> event.getLevel() + " " + event.getLoggerName())
