@@ -87,6 +87,60 @@ class StaleTransactionsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "user, '', true, extended",
+        "user, '', true, simple",
+        "other, role, true, extended",
+        "other, user, true, extended",
+        "other, '', false, extended"
+    })
+    void eitherTheUserOrItsRoleMayAbortThemAndTheConnectionKeepsItsRole(
+            String frozenUser, String grantee, boolean aborts, String queryMode) throws Exception {
+        TestDatabase database = TestDatabase.POSTGRESQL;
+        String user = table + "user";
+        String role = table + "role";
+        database.execute(
+                "create role " + role,
+                "create user " + table + "other in role " + role,
+                "create user " + user + (grantee.equals("user") ? "" : " noinherit") + " in role " + role,
+                "alter role " + user + " set role " + role,
+                "create table " + table + " (number int primary key)",
+                "grant select, insert, update on lease_state, " + table + " to " + role);
+        if (!grantee.isEmpty()) {
+            database.execute("grant pg_signal_backend to " + table + grantee);
+        }
+        try (HikariDataSource pool = database.newPool(config -> {
+                    config.setUsername(user);
+                    config.setAutoCommit(false);
+                    config.setMaximumPoolSize(1);
+                    config.addDataSourceProperty("preferQueryMode", queryMode);
+                });
+                HikariDataSource ofWork = database.newPool(config -> {
+                    config.setUsername(table + frozenUser);
+                    config.setAutoCommit(false);
+                });
+                Connection frozen = ofWork.getConnection();
+                Connection healthy = ofWork.getConnection();
+                LogCapture log = new LogCapture(TermTag.class)) {
+            open(pool, name, 1).tag(frozen);
+            insert(frozen, 1);
+            open(pool, name + "-other", 1).tag(healthy);
+
+            open(pool, name, 2);
+
+            assertThat(log.warnings()).hasSize(aborts ? 0 : 1);
+            if (aborts) {
+                assertThat(insert(healthy, 1)).isOne();
+                assertThatThrownBy(frozen::commit).isInstanceOf(SQLException.class);
+            }
+            healthy.commit();
+            try (Session reused = new Session(pool.getConnection(), TestDatabase.PATIENT)) {
+                assertThat(reused.value("select current_user")).isEqualTo(role);
+            }
+        }
+    }
+
     /** Each server is reached through the other one's driver. */
     @ParameterizedTest
     @CsvSource({"MARIADB,jdbc:mysql,idle_write_transaction_timeout", "MYSQL_8,jdbc:mariadb,wait_timeout"})

@@ -324,9 +324,26 @@ final class PostgresDialect extends Dialect {
         execute(transaction, "select pg_advisory_xact_lock_shared(?)", key);
     }
 
+    /**
+     * A connection belongs to the user who logged in, but the privilege to close it is checked for the current role. If
+     * that role lacks it, the user tries. In auto-commit mode, the local change of the role ends with its statement.
+     */
     @Override
     public int abortTagged(SqlSession session, long key) throws SQLException {
-        String sql = "select pid, pg_terminate_backend(pid) from pg_locks"
+        String terminate = "pg_terminate_backend(pid)";
+        try {
+            return forEachTagged(session, key, terminate);
+        } catch (SQLException e) {
+            if (SqlFailure.of(e) != SqlFailure.DENIED) {
+                throw e;
+            }
+            return forEachTagged(
+                    session, key, "case when set_config('role', 'none', true) is not null then " + terminate + " end");
+        }
+    }
+
+    private static int forEachTagged(SqlSession session, long key, String expression) throws SQLException {
+        String sql = "select pid, " + expression + " from pg_locks"
                 + " where locktype = 'advisory' and objsubid = 1 and (classid::bigint << 32 | objid::bigint) = ?";
         return numbers(session, sql, key).size();
     }
