@@ -5,6 +5,7 @@ import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.store.LeaseConfigurationException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Locale;
 import javax.sql.DataSource;
@@ -16,7 +17,7 @@ import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.core.io.Resource;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.init.DatabasePopulatorUtils;
 import org.springframework.jdbc.datasource.init.ScriptException;
 
 /**
@@ -82,9 +83,14 @@ public final class SchemaInitializer extends DataSourceScriptDatabaseInitializer
     /** Called only after a failure, because the statement needs a privilege even if the schema exists. */
     private void createSchema(String schema) {
         try {
-            JdbcClient.create(getDataSource())
-                    .sql("create schema if not exists " + schema)
-                    .update();
+            // Commits even if the pool has auto-commit turned off.
+            DatabasePopulatorUtils.execute(
+                    connection -> {
+                        try (Statement statement = connection.createStatement()) {
+                            statement.execute("create schema if not exists " + schema);
+                        }
+                    },
+                    getDataSource());
         } catch (DataAccessException e) {
             LOG.debug("The schema {} could not be created", schema, e);
         }
