@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.autoconfigure.internal.jdbc.PoolSchemaWarning;
 import io.leasehold.spring.autoconfigure.internal.jdbc.SocketTimeouts;
 import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.transaction.FencingFindings;
@@ -83,6 +84,7 @@ final class StoreCheck implements SmartInitializingSingleton, ApplicationListene
     @Override
     public void onApplicationEvent(ApplicationStartedEvent event) {
         if (event.getApplicationContext().equals(context) && Candidacy.isCandidate(context)) {
+            PoolSchemaWarning.checkOtherPools(event.getApplicationContext().getBeanFactory());
             SocketTimeouts.logLater(event.getApplicationContext().getBeanFactory());
         }
     }

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.transaction;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.jdbc.DataSourceUnwrapper;
@@ -10,6 +11,7 @@ import org.springframework.util.ClassUtils;
 /** Reads the settings of a HikariCP pool without opening it. Works without HikariCP, which is optional. */
 public final class HikariPools {
     static final int DEFAULT_SIZE = 10;
+    private static final Pattern COMMIT = Pattern.compile("\\bcommit\\b", Pattern.CASE_INSENSITIVE);
 
     private HikariPools() {}
 
@@ -31,6 +33,20 @@ public final class HikariPools {
         return pool == null || pool.isRunning()
                 ? null
                 : (pool.getJdbcUrl() + " " + pool.getDataSourceProperties().keySet()).toLowerCase(Locale.ROOT);
+    }
+
+    /** The schema that the pool sets on PostgreSQL without committing it. Null if there is none, and for another pool. */
+    public static @Nullable String uncommittedSchema(DataSource dataSource) {
+        HikariDataSource pool = unwrap(dataSource);
+        if (pool == null || pool.isAutoCommit()) {
+            return null;
+        }
+        String driver = pool.getJdbcUrl() + " " + pool.getDataSourceClassName();
+        boolean isPostgres = driver.contains(":postgresql:") || driver.contains("org.postgresql.");
+        String initSql = pool.getConnectionInitSql();
+        boolean commits = initSql != null
+                && (pool.isIsolateInternalQueries() || COMMIT.matcher(initSql).find());
+        return isPostgres && !commits ? pool.getSchema() : null;
     }
 
     private static @Nullable HikariDataSource unwrap(DataSource dataSource) {

@@ -22,6 +22,12 @@ public final class JdbcStoreFactory extends ServerStoreFactory {
         this.notices = notices;
         this.dataSource = dataSource;
         this.leakDetection = new LeakDetectionWarning(dataSource);
+        // Warns before a missing table can fail the start.
+        PoolSchemaWarning.check(dataSource);
+    }
+
+    boolean uses(DataSource pool) {
+        return dataSource.equals(pool);
     }
 
     @Override

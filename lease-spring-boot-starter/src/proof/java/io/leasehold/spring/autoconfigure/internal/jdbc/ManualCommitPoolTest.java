@@ -1,0 +1,158 @@
+package io.leasehold.spring.autoconfigure.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.leasehold.LeaderLease;
+import io.leasehold.spring.support.StarterAutoConfigurations;
+import io.leasehold.spring.transaction.Database;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/** HikariCP with {@code auto-commit=false} on PostgreSQL. */
+@Tag("servers")
+@ExtendWith(OutputCaptureExtension.class)
+class ManualCommitPoolTest {
+    private static final String WARNING = "HikariCP doesn't commit the schema";
+
+    private final String url;
+    private final JdbcTemplate admin;
+
+    ManualCommitPoolTest() throws SQLException {
+        url = Database.POSTGRESQL.create();
+        admin = new JdbcTemplate(new DriverManagerDataSource(url));
+    }
+
+    @Test
+    void aMissingSchemaIsCreated() {
+        application()
+                .withPropertyValues("lease.jdbc.table=ops.lease", "lease.jdbc.state-table=states.lease_state")
+                .run(context -> await().until(context.getBean(LeaderLease.class)::isHeld));
+
+        assertThat(tables()).containsExactly("ops.lease", "states.lease_state");
+    }
+
+    @Test
+    void theRemedyForAnUncommittedSchemaKeepsTheLeaseInARollingUpdate(CapturedOutput log) {
+        admin.execute("create schema app");
+        // With one connection, the lease is sure to get the one that has lost its schema.
+        ApplicationContextRunner before = application()
+                .withPropertyValues(
+                        "spring.datasource.hikari.schema=app", "spring.datasource.hikari.maximum-pool-size=1");
+        ApplicationContextRunner after = before.withPropertyValues(
+                "spring.datasource.hikari.maximum-pool-size=4",
+                "spring.datasource.hikari.connection-init-sql=set search_path = app, public; commit",
+                "lease.jdbc.initialize-schema=never")
+                .withConfiguration(AutoConfigurations.of(DataSourceTransactionManagerAutoConfiguration.class));
+
+        before.run(old -> {
+            LeaderLease leader = old.getBean(LeaderLease.class);
+            await().until(leader::isHeld);
+            leader.state().commit("last", "7");
+            publishStarted(old);
+            after.run(updated -> {
+                LeaderLease successor = updated.getBean(LeaderLease.class);
+                assertThat(successor.isHeld()).isFalse();
+                old.close();
+                await().until(successor::isHeld);
+                assertThat(successor.state().get("last")).contains("7");
+
+                HikariDataSource pool = updated.getBean(HikariDataSource.class);
+                pool.getHikariPoolMXBean().softEvictConnections();
+                try (Connection fresh = pool.getConnection()) {
+                    fresh.rollback();
+                    assertThat(fresh.getSchema()).isEqualTo("app");
+                }
+            });
+        });
+
+        String untilRollback = log.getAll();
+        before.run(rolledBack -> {
+            LeaderLease leader = rolledBack.getBean(LeaderLease.class);
+            await().until(leader::isHeld);
+            assertThat(leader.state().get("last")).contains("7");
+        });
+
+        assertThat(tables()).containsExactly("public.lease", "public.lease_state");
+        assertThat(untilRollback).containsOnlyOnce(WARNING);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, , false, true",
+        "false, select 1, false, true",
+        "false, , true, true",
+        "true, , false, false",
+        "false, select 1; COMMIT, false, false",
+        "false, select 1, true, false"
+    })
+    void anotherPoolGetsTheWarningIfARollbackUndoesItsSchema(
+            boolean autoCommit, String initSql, boolean isolates, boolean isUndone, CapturedOutput log, @TempDir Path directory) {
+        admin.execute("create schema app");
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl(url);
+            pool.setMaximumPoolSize(1);
+            pool.setSchema("app");
+            pool.setAutoCommit(autoCommit);
+            pool.setConnectionInitSql(initSql);
+            pool.setIsolateInternalQueries(isolates);
+            application()
+                    .withBean(HikariDataSource.class, () -> pool)
+                    .withPropertyValues("lease.store=file", "lease.file.create=true", "lease.file.path=" + directory)
+                    .run(context -> {
+                        try (Connection connection = pool.getConnection()) {
+                            connection.setAutoCommit(false);
+                            connection.rollback();
+                            assertThat(connection.getSchema()).isEqualTo(isUndone ? "public" : "app");
+                        }
+                        publishStarted(context);
+                    });
+        }
+
+        assertThat(log.getAll().contains(WARNING)).isEqualTo(isUndone);
+    }
+
+    private static void publishStarted(AssertableApplicationContext context) {
+        context.publishEvent(new ApplicationStartedEvent(
+                new SpringApplication(), new String[0], context.getSourceApplicationContext(), Duration.ZERO));
+    }
+
+    private List<String> tables() {
+        return admin.query(
+                "select schemaname || '.' || tablename from pg_tables where tablename in ('lease', 'lease_state') order by 1",
+                (row, number) -> row.getString(1));
+    }
+
+    private ApplicationContextRunner application() {
+        return new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class))
+                .withPropertyValues(
+                        "spring.datasource.url=" + url,
+                        "spring.datasource.hikari.auto-commit=false",
+                        "lease.name=orders",
+                        "lease.store=jdbc",
+                        "lease.jdbc.initialize-schema=always");
+    }
+}
