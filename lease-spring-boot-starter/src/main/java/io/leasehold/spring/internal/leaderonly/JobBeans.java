@@ -106,9 +106,8 @@ public final class JobBeans {
     public void cancelReplaced(String given, Class<?> type) {
         String name = nameOf(given, type);
         Instances known = isKnown(name) ? byName.get(name) : null;
-        if (known != null && byName.replace(name, known, new Instances(known.type, known.current, List.of()))) {
-            Object processor = beans.getSingleton(TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME);
-            if (processor instanceof ScheduledAnnotationBeanPostProcessor scheduling) {
+        if (known != null && !known.replaced.isEmpty() && byName.replace(name, known, new Instances(known.type, known.current, List.of()))) {
+for (var scheduling : beans.getBeansOfType(ScheduledAnnotationBeanPostProcessor.class, false, false).values()) {
                 known.replaced.forEach(earlier -> scheduling.postProcessBeforeDestruction(earlier, name));
             }
         }
