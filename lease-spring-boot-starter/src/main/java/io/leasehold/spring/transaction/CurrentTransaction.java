@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -23,6 +24,8 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
         OPEN,
         /** The states are written, and the manager commits. */
         COMMITTING,
+        /** The states aren't written, because JPA answers the manager's commit with a rollback. */
+        DOOMED,
         /** It has committed or rolled back, and the application's callbacks run. */
         ENDED
     }
@@ -105,6 +108,9 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
      * state's lock. JPA is flushed first, since a flush may fail or wait. Other managers would only repeat the callbacks.
      */
     void beforeCommit(DefaultTransactionStatus status) {
+        if (phase == Phase.OPEN && !commits.isEmpty() && isDoomed(status)) {
+            phase = Phase.DOOMED;
+        }
         // Each context that shares the manager calls this.
         if (phase == Phase.OPEN) {
             if (isOrm() && !commits.isEmpty()) {
@@ -113,6 +119,13 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
             write();
             phase = Phase.COMMITTING;
         }
+    }
+
+    /** Only JPA's mark is final. Other managers keep their own, and still commit if a {@code beforeCommit} callback has set it. */
+    private boolean isDoomed(DefaultTransactionStatus status) {
+        return transaction != null
+                && transaction.getClass().getName().startsWith("org.springframework.orm.jpa.JpaTransactionManager")
+                && status.isGlobalRollbackOnly();
     }
 
     /**
@@ -170,6 +183,10 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     /** Spring also calls this at the end of a scope that has only joined a transaction which went unnoticed. */
     @Override
     public void afterCommit() {
+        if (phase == Phase.DOOMED) {
+            // Spring misses a mark that an execution listener has set. The work must not count as done.
+            throw new UnexpectedRollbackException("JPA has rolled the transaction back, because it was marked as rollback-only");
+        }
         scopeSucceeded = true;
         if (transaction != null) {
             end(STATUS_COMMITTED);
@@ -187,8 +204,9 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
         }
     }
 
-    private void end(int status) {
+    private void end(int reported) {
         if (phase != Phase.ENDED) {
+            int status = phase == Phase.DOOMED ? STATUS_ROLLED_BACK : reported;
             phase = Phase.ENDED;
             outcomeUnknown = status == STATUS_UNKNOWN;
             List<JoinedCommit> joined = List.copyOf(commits.values());
