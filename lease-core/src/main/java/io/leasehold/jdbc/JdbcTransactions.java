@@ -112,7 +112,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
             if (SqlFailure.of(e) == SqlFailure.CONFLICT && isReplaced(term)) {
                 return false;
             }
-            throw failure(e, true);
+            throw failure(transaction, e, true);
         }
     }
 
@@ -144,7 +144,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
                 dialect.bindIdleLimit(statement, 11, limit);
             });
         } catch (SQLException e) {
-            throw failure(e, false);
+            throw failure(transaction, e, false);
         }
     }
 
@@ -169,7 +169,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
                 return store.read(statement).orElse(null);
             }
         } catch (SQLException e) {
-            throw failure(e, false);
+            throw failure(transaction, e, false);
         }
     }
 
@@ -192,12 +192,13 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         };
     }
 
-    private StateStoreException failure(SQLException cause, boolean isOnlyFence) {
+    private StateStoreException failure(Connection transaction, SQLException cause, boolean isOnlyFence) {
         StateStoreException failure = describe("could not be locked or written by a transaction", cause);
         return switch (SqlFailure.of(cause)) {
             case ABORTED -> TransactionFailure.aborted(failure);
             case CONFLICT -> {
                 String remedy = store.termDialect()
+                        .filter(dialect -> !dialect.isDeadlock(transaction, cause))
                         .map(dialect -> dialect.explainConflict(options.stateTable(), isOnlyFence))
                         .orElse(null);
                 yield TransactionFailure.conflict(

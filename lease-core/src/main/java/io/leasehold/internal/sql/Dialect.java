@@ -146,6 +146,11 @@ public abstract class Dialect {
         return List.of(select + " for update");
     }
 
+    /** Whether a conflict is known to be a deadlock, to which {@link #explainConflict} doesn't apply. */
+    public boolean isDeadlock(Connection transaction, SQLException conflict) {
+        return "40P01".equals(conflict.getSQLState());
+    }
+
     /**
      * Explains a conflict on the state's row, and names the remedy. Returns null if Leasehold's statements conflict
      * only in a deadlock.

@@ -34,6 +34,16 @@ final class H2Dialect extends Dialect {
         };
     }
 
+    /** H2 reports an old snapshot as a deadlock too, so only the isolation level can rule that out. */
+    @Override
+    public boolean isDeadlock(Connection transaction, SQLException conflict) {
+        try {
+            return transaction.getTransactionIsolation() <= Connection.TRANSACTION_READ_COMMITTED;
+        } catch (SQLException broken) {
+            return false;
+        }
+    }
+
     /** Spring Boot falls back to H2 in memory if no URL is set. */
     @Override
     public void logWarnings(SqlSession session) throws SQLException {
