@@ -251,6 +251,11 @@ public abstract class Dialect {
     /** Removes a tag that would outlive its transaction. */
     public void untag(Connection connection, long key) throws SQLException {}
 
+    /** Whether the tag and the idle limit stay on the connection after the transaction, until they are removed. */
+    public boolean needsReset() {
+        return false;
+    }
+
     /** Closes the connections that have the tag, and returns their number. */
     public int abortTagged(SqlSession session, long key) throws SQLException {
         return 0;

@@ -256,6 +256,11 @@ class MysqlDialect extends Dialect {
     }
 
     @Override
+    public boolean needsReset() {
+        return true;
+    }
+
+    @Override
     public int abortTagged(SqlSession session, long key) throws SQLException {
         String sql = "select id from information_schema.processlist where id <> connection_id() and is_used_lock("
                 + lockName("id") + ") = id";

@@ -211,6 +211,10 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
             outcomeUnknown = status == STATUS_UNKNOWN;
             List<JoinedCommit> joined = List.copyOf(commits.values());
             commits.clear();
+            if (status == STATUS_COMMITTED && isOrm()) {
+                // Precedes all resets, because a failed one closes the connection too.
+                joined.forEach(JoinedCommit::warnOfEarlyRelease);
+            }
             joined.forEach(commit -> commit.complete(status == STATUS_COMMITTED));
         }
     }

@@ -77,6 +77,13 @@ final class EndedTransaction {
         return false;
     }
 
+    /** Whether Hibernate is known to still have the transaction's connection. */
+    static boolean holdsConnection(CurrentTransaction ended) {
+        Object entities = call(call(ended.transaction(), "getEntityManagerHolder"), "getEntityManager");
+        Object connection = call(call(entities, "getJdbcCoordinator"), "getLogicalConnection");
+        return Boolean.TRUE.equals(call(connection, "isPhysicallyConnected"));
+    }
+
     private static @Nullable Object call(@Nullable Object target, String getter) {
         Method method = target == null ? null : ReflectionUtils.findMethod(target.getClass(), getter);
         if (method == null) {

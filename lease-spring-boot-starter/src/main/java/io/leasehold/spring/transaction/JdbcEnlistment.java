@@ -1,8 +1,11 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.internal.sql.Dialects;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.transaction.TransactionConnection.Handle;
 import io.leasehold.state.Transactions;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +20,9 @@ final class JdbcEnlistment implements Transactions.Enlistment {
 
     /** The end of a write that {@link #join} could not return, because it failed afterwards. */
     private Transactions.@Nullable Ending unreported;
+
+    /** The connection of the write, if it has to be reset after the transaction. */
+    private @Nullable Connection toReset;
 
     /** @param jta whether the connection returns to its pool during the completion, so that it has to be restored before */
     JdbcEnlistment(Transactions.TermState state, TransactionConnection connection, boolean jta) {
@@ -78,7 +84,21 @@ final class JdbcEnlistment implements Transactions.Enlistment {
         tagged = false;
         if (jta) {
             state.restore(handle.connection());
+        } else if (needsReset(handle.connection())) {
+            toReset = handle.connection();
         }
+    }
+
+    private static boolean needsReset(Connection used) {
+        try {
+            return Dialects.ofDriver(used).needsReset();
+        } catch (SQLException broken) {
+            return false;
+        }
+    }
+
+    boolean isClosedBeforeReset() throws SQLException {
+        return toReset != null && toReset.isClosed();
     }
 
     void beforeCompletion() {

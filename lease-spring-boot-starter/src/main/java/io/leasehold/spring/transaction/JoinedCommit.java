@@ -2,6 +2,7 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.spring.internal.transaction.EarlyRollback;
 import io.leasehold.state.Transactions;
+import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +96,24 @@ final class JoinedCommit {
     void beforeCompletion() {
         if (enlistment instanceof JdbcEnlistment jdbc) {
             jdbc.beforeCompletion();
+        }
+    }
+
+    /** To be called after a successful commit. Doesn't throw, because step 4 has to follow. */
+    void warnOfEarlyRelease() {
+        try {
+            if (enlistment instanceof JdbcEnlistment jdbc
+                    && jdbc.isClosedBeforeReset()
+                    && !EndedTransaction.holdsConnection(transaction)) {
+                fencing.warnOnce(
+                        "{}: JPA has released a connection before the starter could reset it. On MySQL and MariaDB, a pooled"
+                                + " connection then keeps the leader's tag and idle timeout, so a failover or that timeout"
+                                + " can abort unrelated work. With Hibernate, set"
+                                + " spring.jpa.properties.hibernate.connection.handling_mode=DELAYED_ACQUISITION_AND_HOLD",
+                        stateName());
+            }
+        } catch (SQLException | RuntimeException | Error e) {
+            LOG.debug("Can't tell whether JPA has released the transaction's connection", e);
         }
     }
 
