@@ -185,7 +185,8 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     public void afterCommit() {
         if (phase == Phase.DOOMED) {
             // Spring misses a mark that an execution listener has set. The work must not count as done.
-            throw new UnexpectedRollbackException("JPA has rolled the transaction back, because it was marked as rollback-only");
+            throw new UnexpectedRollbackException(
+                    "JPA has rolled the transaction back, because it was marked as rollback-only");
         }
         scopeSucceeded = true;
         if (transaction != null) {

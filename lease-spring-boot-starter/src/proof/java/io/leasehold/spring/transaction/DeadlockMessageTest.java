@@ -43,7 +43,8 @@ class DeadlockMessageTest {
                 assertThatThrownBy(() -> leader.store(2, () -> {
                             leader.jdbc().execute("delete from orders where number = 1");
                             new Thread(blocked).start();
-                            await().until(() -> !leader.jdbc().queryForList(waiters).isEmpty());
+                            await().until(() ->
+                                    !leader.jdbc().queryForList(waiters).isEmpty());
                         }))
                         .hasMessageContainingAll("could not be locked or written", "eadlock")
                         .hasMessageNotContaining("read committed");

@@ -95,7 +95,8 @@ class DoomedJpaTest {
             }
             leader.store(3, () -> {});
 
-            assertThat(leader.context().getBean(LeaderLease.class).requireEpoch()).isOne();
+            assertThat(leader.context().getBean(LeaderLease.class).requireEpoch())
+                    .isOne();
             assertStored(leader, 1, 3);
         });
     }
@@ -118,7 +119,8 @@ class DoomedJpaTest {
     @Test
     void aDoomedRunIsNotRecordedAsASuccess() throws Exception {
         try (JobCluster cluster = new JobCluster()) {
-            JobCluster.Instance leader = cluster.lead("01 01:00", JobRetriesOnServersTest.Nightly.class, JpaCallbacksTest.Jpa.class);
+            JobCluster.Instance leader =
+                    cluster.lead("01 01:00", JobRetriesOnServersTest.Nightly.class, JpaCallbacksTest.Jpa.class);
             var application = new OrderApplication(leader.context());
             application.jdbc().execute("create table orders (number int primary key)");
             application.insert(1);
@@ -126,7 +128,9 @@ class DoomedJpaTest {
 
             leader.runUntil("01 03:00");
             assertThat(leader.scheduler().failures()).singleElement().isInstanceOf(UnexpectedRollbackException.class);
-            assertThat(application.storedState().toString()).contains("failed=true").doesNotContain("completed=");
+            assertThat(application.storedState().toString())
+                    .contains("failed=true")
+                    .doesNotContain("completed=");
             cluster.inEachRun(() -> {});
             leader.runUntil("02 03:00");
 
@@ -153,7 +157,8 @@ class DoomedJpaTest {
             });
             manager.addListener(leader.context().getBean(TransactionListener.class));
 
-            assertThatThrownBy(() -> new TransactionTemplate(manager).executeWithoutResult(status -> leader.store(2, () -> {})))
+            assertThatThrownBy(() ->
+                            new TransactionTemplate(manager).executeWithoutResult(status -> leader.store(2, () -> {})))
                     .isInstanceOf(UnexpectedRollbackException.class);
 
             assertStored(leader, 1);

@@ -20,7 +20,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 @ExtendWith(OutputCaptureExtension.class)
 class ReleasedConnectionTest {
     private static final String WARNING = "JPA has released a connection";
-    private static final String MODE = "spring.jpa.properties.hibernate.connection.handling_mode=DELAYED_ACQUISITION_AND_";
+    private static final String MODE =
+            "spring.jpa.properties.hibernate.connection.handling_mode=DELAYED_ACQUISITION_AND_";
 
     @ParameterizedTest
     @CsvSource({
@@ -29,8 +30,8 @@ class ReleasedConnectionTest {
         "POSTGRESQL, RELEASE_AFTER_TRANSACTION, 0",
         "MARIADB, HOLD, 0"
     })
-    void onlyAConnectionThatKeepsItsSettingsIsReported(Database server, String mode, int warnings, CapturedOutput output)
-            throws SQLException {
+    void onlyAConnectionThatKeepsItsSettingsIsReported(
+            Database server, String mode, int warnings, CapturedOutput output) throws SQLException {
         lead(DoomedJpaTest.jpa(server.create()).withPropertyValues(MODE + mode), leader -> {
             leader.store(1, () -> {});
             leader.store(2, () -> {});
@@ -42,7 +43,8 @@ class ReleasedConnectionTest {
             if (server == Database.MARIADB) {
                 // The pool gives a thread the connection that it used last.
                 String leftovers = "select (release_all_locks() > 0) + (@@idle_write_transaction_timeout > 0)";
-                assertThat(leader.jdbc().queryForObject(leftovers, Integer.class)).isEqualTo(2 * warnings);
+                assertThat(leader.jdbc().queryForObject(leftovers, Integer.class))
+                        .isEqualTo(2 * warnings);
             }
         });
     }
@@ -51,7 +53,8 @@ class ReleasedConnectionTest {
     void aBrokenConnectionIsNotReported(CapturedOutput output) throws SQLException {
         lead(DoomedJpaTest.jpa(Database.MARIADB.create()), leader -> {
             Runnable kill = () -> {
-                assertThatThrownBy(() -> leader.jdbc().execute("kill connection_id()")).isNotNull();
+                assertThatThrownBy(() -> leader.jdbc().execute("kill connection_id()"))
+                        .isNotNull();
                 assertThatThrownBy(() -> leader.jdbc().execute("select 1")).isNotNull();
             };
 

@@ -11,7 +11,6 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
-import org.springframework.scheduling.config.TaskManagementConfigUtils;
 
 /**
  * Decides which objects are the same bean, and so have the same jobs. A singleton or a refresh-scoped bean is
@@ -106,8 +105,11 @@ public final class JobBeans {
     public void cancelReplaced(String given, Class<?> type) {
         String name = nameOf(given, type);
         Instances known = isKnown(name) ? byName.get(name) : null;
-        if (known != null && !known.replaced.isEmpty() && byName.replace(name, known, new Instances(known.type, known.current, List.of()))) {
-for (var scheduling : beans.getBeansOfType(ScheduledAnnotationBeanPostProcessor.class, false, false).values()) {
+        if (known != null
+                && !known.replaced.isEmpty()
+                && byName.replace(name, known, new Instances(known.type, known.current, List.of()))) {
+            for (var scheduling : beans.getBeansOfType(ScheduledAnnotationBeanPostProcessor.class, false, false)
+                    .values()) {
                 known.replaced.forEach(earlier -> scheduling.postProcessBeforeDestruction(earlier, name));
             }
         }

@@ -61,9 +61,9 @@ class ManualCommitPoolTest {
                 .withPropertyValues(
                         "spring.datasource.hikari.schema=app", "spring.datasource.hikari.maximum-pool-size=1");
         ApplicationContextRunner after = before.withPropertyValues(
-                "spring.datasource.hikari.maximum-pool-size=4",
-                "spring.datasource.hikari.connection-init-sql=set search_path = app, public; commit",
-                "lease.jdbc.initialize-schema=never")
+                        "spring.datasource.hikari.maximum-pool-size=4",
+                        "spring.datasource.hikari.connection-init-sql=set search_path = app, public; commit",
+                        "lease.jdbc.initialize-schema=never")
                 .withConfiguration(AutoConfigurations.of(DataSourceTransactionManagerAutoConfiguration.class));
 
         before.run(old -> {
@@ -108,7 +108,12 @@ class ManualCommitPoolTest {
         "false, select 1, true, false"
     })
     void anotherPoolGetsTheWarningIfARollbackUndoesItsSchema(
-            boolean autoCommit, String initSql, boolean isolates, boolean isUndone, CapturedOutput log, @TempDir Path directory) {
+            boolean autoCommit,
+            String initSql,
+            boolean isolates,
+            boolean isUndone,
+            CapturedOutput log,
+            @TempDir Path directory) {
         admin.execute("create schema app");
         try (HikariDataSource pool = new HikariDataSource()) {
             pool.setJdbcUrl(url);
