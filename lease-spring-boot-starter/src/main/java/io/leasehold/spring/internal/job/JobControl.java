@@ -144,7 +144,7 @@ final class JobControl implements LeaseJobs.Control {
         Instant requested = Objects.requireNonNullElse(asOf, now);
         if (requested.isAfter(now.plus(MAX_CLOCK_LEAD)) || requested.isBefore(Instant.EPOCH)) {
             throw new IllegalArgumentException(
-                    "The time " + requested + " is in the timer or before 1970. The leader's clock shows " + now
+                    "The time " + requested + " is in the future or before 1970. The leader's clock shows " + now
                             + ". Give the current time or a past scheduled time");
         }
         ScheduledRun run;
