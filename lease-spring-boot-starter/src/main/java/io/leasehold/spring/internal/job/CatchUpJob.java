@@ -107,17 +107,32 @@ final class CatchUpJob implements ScheduledJob {
     /** Continues where the job was cancelled. The record wouldn't show a run that is queued or in progress. */
     private synchronized void planAgain(Lease current) {
         Instant begin = timer.next();
-        if (admitted != null && admitted.wasCutOff()) {
-            Instant time = admitted.time();
-            switchTo(current);
-            scheduleFrom(current, time);
-        } else if (unplanned != null) {
+        if (repeatCutOffRun(current)) {
+            return;
+        }
+        if (unplanned != null) {
             scheduleFrom(current, unplanned);
         } else if (planned != null && !calling && begin != null) {
             Call call = planned;
             timer.cancelNext();
             planUnlessObsolete(call, later(begin, clock.instant()));
         }
+    }
+
+    /** Lets the new bean repeat a run that has failed on a destroyed one. Returns false if there is none. */
+    private boolean repeatCutOffRun(Lease current) {
+        ScheduledRun run = admitted;
+        if (run == null
+                || !run.wasCutOff()
+                || run.time().isBefore(earliest)
+                || isCancelled()
+                || current.isSurrendering()) {
+            return false;
+        }
+        admitted = null;
+        dropPlan();
+        scheduleFrom(current, run.time());
+        return true;
     }
 
     private synchronized void planNewSchedule(Lease current, JobRecord record) {
@@ -179,9 +194,8 @@ final class CatchUpJob implements ScheduledJob {
             history.missed(current, due, "A later scheduled run replaces it");
         }
         Instant time = isTooLate ? control.schedule().after(latest, latest) : latest;
-        ScheduledRun run =
-                new ScheduledRun(history, time, (own, in) -> current.equals(in) && admit(own), this::isCancelled);
-        run.onStoreFailure(() -> retryIfReturned(run));
+        ScheduledRun run = new ScheduledRun(history, time, (own, in) -> current.equals(in) && admit(own));
+        run.onIncomplete(() -> retryIfReturned(run));
         plan(new Call(current, run, FIRST_BACK_OFF), time);
     }
 
@@ -305,10 +319,10 @@ final class CatchUpJob implements ScheduledJob {
         }
     }
 
-    /** Plans a retry instead of the next time, if the store has failed the run and there is time for one. */
+    /** Plans a retry instead of the next time, if the run was cut off or failed by the store, and there is time for one. */
     private synchronized boolean retry(Call failed) {
         if (!failed.run().claimRetry()) {
-            return false;
+            return repeatCutOffRun(failed.term());
         }
         Instant now = clock.instant();
         Instant time = failed.run().time();

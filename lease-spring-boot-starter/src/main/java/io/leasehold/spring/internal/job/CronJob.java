@@ -101,7 +101,7 @@ final class CronJob implements ScheduledJob {
     private void run(Instant time) {
         try {
             if (!isCancelled()) {
-                control.runWithoutCatchUp(new ScheduledRun(history, time, (run, term) -> true, this::isCancelled));
+                control.runWithoutCatchUp(new ScheduledRun(history, time, (run, term) -> true));
             }
         } finally {
             called.remove(time);

@@ -74,8 +74,7 @@ final class IntervalJob implements ScheduledJob {
         noteCall();
         // A preparation is followed by onTerm, which restarts the timer.
         if (!isCancelled() && task.endOfPreparation() == null) {
-            control.runWithoutCatchUp(
-                    new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term), this::isCancelled));
+            control.runWithoutCatchUp(new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term)));
         }
     }
 

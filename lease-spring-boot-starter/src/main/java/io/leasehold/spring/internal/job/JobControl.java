@@ -162,7 +162,7 @@ final class JobControl implements LeaseJobs.Control {
             if (!choice.request().isExtra() && !choice.time().isBefore(schedule.after(record.next(), record.next()))) {
                 history.missed(term, record.next(), "A later scheduled run replaces it");
             }
-            run = new ScheduledRun(history, choice.time(), (own, in) -> term.equals(in), timer::isCancelled);
+            run = new ScheduledRun(history, choice.time(), (own, in) -> term.equals(in));
             run.markRequested(choice.request());
             latestRequest = run;
         }

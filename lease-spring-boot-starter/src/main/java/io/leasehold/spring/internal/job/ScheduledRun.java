@@ -29,7 +29,10 @@ public final class ScheduledRun {
     private final JobHistory history;
     private final Instant time;
     private final BiPredicate<ScheduledRun, Lease> mayRunIn;
-    private final BooleanSupplier cancelled;
+
+    /** Whether the task of the called bean is cancelled, as it is when the bean is destroyed or its context closes. */
+    private volatile BooleanSupplier cancelled = () -> false;
+
     private volatile @Nullable Lease begunIn;
 
     /** The record in the transaction of the latest attempt. */
@@ -42,7 +45,7 @@ public final class ScheduledRun {
     private volatile boolean cutOff;
 
     private final AtomicBoolean attempting = new AtomicBoolean();
-    private volatile @Nullable Runnable onStoreFailure;
+    private volatile @Nullable Runnable onIncomplete;
     private volatile Consumer<CompletableFuture<Void>> onOverlap = otherRun -> {};
     private volatile Consumer<CompletableFuture<Void>> onPause = end -> {};
     private volatile @Nullable JobControl control;
@@ -54,16 +57,11 @@ public final class ScheduledRun {
 
     private final AtomicBoolean retryable = new AtomicBoolean();
 
-    /**
-     * @param mayRunIn asked before each attempt
-     * @param cancelled whether the job was cancelled, as it is when its application context closes
-     */
-    ScheduledRun(
-            JobHistory history, Instant time, BiPredicate<ScheduledRun, Lease> mayRunIn, BooleanSupplier cancelled) {
+    /** @param mayRunIn asked before each attempt */
+    ScheduledRun(JobHistory history, Instant time, BiPredicate<ScheduledRun, Lease> mayRunIn) {
         this.history = history;
         this.time = time;
         this.mayRunIn = mayRunIn;
-        this.cancelled = cancelled;
     }
 
     /** Null if the application itself has called the method. */
@@ -81,9 +79,9 @@ public final class ScheduledRun {
         return time;
     }
 
-    /** The listener is called after an attempt that the store has failed, if the record shows that the run hasn't completed. */
-    void onStoreFailure(Runnable listener) {
-        onStoreFailure = listener;
+    /** The listener is called after an attempt that the store has failed or that was cut off, if the record shows that the run hasn't completed. */
+    void onIncomplete(Runnable listener) {
+        onIncomplete = listener;
     }
 
     /** Whether the store has failed the latest attempt before it completed. True only once for each attempt. */
@@ -93,6 +91,7 @@ public final class ScheduledRun {
 
     void controlBy(JobControl own) {
         control = own;
+        cancelled = own.timer().future()::isCancelled;
     }
 
     void markRequested(JobRecord.Request request) {
@@ -110,7 +109,7 @@ public final class ScheduledRun {
         return request != null && request.repeats();
     }
 
-    /** Whether the latest attempt has failed while the job was cancelled or the term was ending. */
+    /** Whether the latest attempt has failed while its bean's task was cancelled or the term was ending. */
     boolean wasCutOff() {
         return cutOff;
     }
@@ -140,7 +139,7 @@ public final class ScheduledRun {
 
     /** Whether to wait if the method is already running. Skipping a retry would drop it, unless the job catches up. */
     public boolean waitsForOtherRun() {
-        return waits || (begunIn != null && onStoreFailure == null);
+        return waits || (begunIn != null && onIncomplete == null);
     }
 
     /** Called instead of an attempt if the method is already running. */
@@ -183,7 +182,7 @@ public final class ScheduledRun {
         if (!attempting.compareAndSet(false, true)) {
             return null;
         }
-        Runnable listener = onStoreFailure;
+        Runnable listener = onIncomplete;
         JobControl own = control;
         try {
             storeFailures = listener == null ? null : new StoreFailures(term, seesMethod);
@@ -193,7 +192,7 @@ public final class ScheduledRun {
                 own.leave(this);
             }
             attempting.set(false);
-            if (listener != null && retryable.get()) {
+            if (listener != null && (retryable.get() || cutOff)) {
                 listener.run();
             }
         }

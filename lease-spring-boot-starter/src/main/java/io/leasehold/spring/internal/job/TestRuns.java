@@ -44,7 +44,7 @@ public final class TestRuns {
                     JobHistory.Mode.IN_MEMORY,
                     Clock.systemUTC(),
                     new CallLimit(null));
-            ScheduledRun run = new ScheduledRun(history, time, (own, term) -> true, () -> false);
+            ScheduledRun run = new ScheduledRun(history, time, (own, term) -> true);
             run.waitForOtherRun();
             run.attachTo(invocation);
         }

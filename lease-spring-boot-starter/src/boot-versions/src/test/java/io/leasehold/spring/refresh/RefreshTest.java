@@ -168,6 +168,21 @@ class RefreshTest {
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {ScopedCatchUp.class, BoundCatchUp.class})
+    void aRunThatFailsOnAReplacedBeanRollsBackAndIsRepeated(Class<?> job) {
+        Instance leader = lead(job);
+        cluster.inEachRun(() -> {
+            cluster.inEachRun(() -> {});
+            inThread(() -> refresh(leader)).join();
+            throw new IOException("The bean's client is closed");
+        });
+        leader.runUntil("01 03:00");
+
+        assertThat(cluster.attempts()).hasSize(2);
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
     @Test
     void aPollerDoesNotOverlapItsEarlierInstanceAndGetsItsNewDelay() {
         Instance leader = lead(ScopedPoller.class);
