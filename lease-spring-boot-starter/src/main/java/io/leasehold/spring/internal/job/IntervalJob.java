@@ -63,11 +63,24 @@ final class IntervalJob implements ScheduledJob {
         return ++generation;
     }
 
-    /** Each instance of the bean begins with its initial delay, as in plain Spring. */
+    /** Only a new schedule starts afresh. Otherwise refreshes would add runs, or keep extending the initial delay. */
     @Override
     public void onNewBean(Change change, @Nullable Lease term) {
-        start();
-        onTerm(term);
+        if (change == Change.NEW_SCHEDULE) {
+            start();
+        } else if (change == Change.CANCELLED) {
+            resume();
+        }
+        if (change == Change.NEW_SCHEDULE || history.current() == null) {
+            onTerm(term);
+        }
+    }
+
+    private synchronized void resume() {
+        long own = generation;
+        Instant now = clock.instant();
+        Instant due = timer.next();
+        timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(own)), due == null || due.isBefore(now) ? now : due));
     }
 
     private void call(long byTimer) {

@@ -184,6 +184,14 @@ class RefreshTest {
     }
 
     @Test
+    void aPollerKeepsItsInterval() {
+        Instance leader = lead(ScopedPoller.class);
+        refresh(refresh(leader.runUntil("01 00:20")).runUntil("01 00:40")).runUntil("01 01:30");
+
+        assertThat(cluster.runs()).containsExactly(at("01 00:00"), at("01 01:00"));
+    }
+
+    @Test
     void aPollerDoesNotOverlapItsEarlierInstanceAndGetsItsNewDelay() {
         Instance leader = lead(ScopedPoller.class);
         duringRun(leader, "01 00:00", () -> refresh(leader, "report.delay=PT2H").runUntil("01 00:10"));
@@ -215,7 +223,7 @@ class RefreshTest {
     void severalSchedulesOfAMethodKeepTheirNumbers() {
         Instance leader = lead(SeveralSchedules.class);
         List<JobStatus> before = leader.jobs();
-        assertThat(refresh(leader).jobs()).hasSize(3).isEqualTo(before);
+        assertThat(refresh(leader.runUntil("01 01:00")).jobs()).hasSize(3).isEqualTo(before);
         assertThat(refresh(leader, "report.cron=-").jobs()).isEqualTo(before.subList(1, 3));
         leader.runUntil("01 06:00");
 
