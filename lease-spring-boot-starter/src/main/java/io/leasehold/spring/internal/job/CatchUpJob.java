@@ -138,7 +138,8 @@ final class CatchUpJob implements ScheduledJob {
     private synchronized void planNewSchedule(Lease current, JobRecord record) {
         Schedule schedule = control.schedule();
         earliest = schedule.afterChange(record, clock.instant());
-        if (!calling) {
+        // A call that is running, or only waits for a thread, plans the next one itself.
+if (planned == null || !(calling || timer.isDue())) {
             dropPlan();
             scheduleFrom(current, admitted == null ? earliest : timeAfter(admitted, admitted.time()));
         }

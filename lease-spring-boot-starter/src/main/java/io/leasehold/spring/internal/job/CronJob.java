@@ -48,7 +48,10 @@ final class CronJob implements ScheduledJob {
     synchronized void start() {
         Trigger trigger = ((Schedule.Cron) control.schedule()).trigger();
         generation++;
-        timer.cancelNext();
+        // A call that only waits for a thread still runs.
+if (!timer.isDue()) {
+timer.cancelNext();
+}
         scheduleOne(generation, trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
     }
 

@@ -183,6 +183,16 @@ class RefreshTest {
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {BoundCron.class, BoundCatchUp.class})
+    void aRunThatWaitsForAThreadSurvivesAChangeOfTheSchedule(Class<?> job) {
+        Instance leader = lead(job);
+        leader.scheduler().clock().skipTo(at("01 02:10"));
+        refresh(leader, "report.cron=0 0 4 * * *").runUntil("02 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("01 04:00"));
+    }
+
     @Test
     void aPollerKeepsItsInterval() {
         Instance leader = lead(ScopedPoller.class);
