@@ -139,7 +139,7 @@ final class CatchUpJob implements ScheduledJob {
         Schedule schedule = control.schedule();
         earliest = schedule.afterChange(record, clock.instant());
         // A call that is running, or only waits for a thread, plans the next one itself.
-if (planned == null || !(calling || timer.isDue())) {
+        if (planned == null || !(calling || timer.isDue())) {
             dropPlan();
             scheduleFrom(current, admitted == null ? earliest : timeAfter(admitted, admitted.time()));
         }

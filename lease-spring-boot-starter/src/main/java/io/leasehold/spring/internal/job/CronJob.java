@@ -49,9 +49,9 @@ final class CronJob implements ScheduledJob {
         Trigger trigger = ((Schedule.Cron) control.schedule()).trigger();
         generation++;
         // A call that only waits for a thread still runs.
-if (!timer.isDue()) {
-timer.cancelNext();
-}
+        if (!timer.isDue()) {
+            timer.cancelNext();
+        }
         scheduleOne(generation, trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
     }
 

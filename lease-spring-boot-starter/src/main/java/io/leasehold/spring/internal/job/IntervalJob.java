@@ -80,7 +80,8 @@ final class IntervalJob implements ScheduledJob {
         long own = generation;
         Instant now = clock.instant();
         Instant due = timer.next();
-        timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(own)), due == null || due.isBefore(now) ? now : due));
+        timer.follow(schedule()
+                .submit(scheduler, task.forScheduler(() -> call(own)), due == null || due.isBefore(now) ? now : due));
     }
 
     private void call(long byTimer) {

@@ -27,6 +27,9 @@ import org.springframework.boot.test.context.assertj.AssertableApplicationContex
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Scope;
+import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -136,6 +139,25 @@ class ManualCommitPoolTest {
         }
 
         assertThat(log.getAll().contains(WARNING)).isEqualTo(isUndone);
+    }
+
+    static class ScopedPool {
+        @Bean(defaultCandidate = false)
+        @Scope(value = "step", proxyMode = ScopedProxyMode.TARGET_CLASS)
+        HikariDataSource stepPool() {
+            return new HikariDataSource();
+        }
+    }
+
+    @Test
+    void aPoolOutsideItsScopeDoesNotFailTheStart(@TempDir Path directory) {
+        application()
+                .withUserConfiguration(ScopedPool.class)
+                .withPropertyValues("lease.store=file", "lease.file.create=true", "lease.file.path=" + directory)
+                .run(context -> {
+                    publishStarted(context);
+                    await().until(context.getBean(LeaderLease.class)::isHeld);
+                });
     }
 
     private static void publishStarted(AssertableApplicationContext context) {
