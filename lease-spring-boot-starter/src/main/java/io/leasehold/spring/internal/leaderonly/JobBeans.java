@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -20,6 +21,8 @@ import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProc
 public final class JobBeans {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
     private static final String REFRESH_SCOPE = "refresh";
+    private static final String REBINDER =
+            "org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder";
 
     /** @param replaced the earlier instances whose tasks may still be scheduled */
     private record Instances(Class<?> type, Object current, List<Object> replaced) {
@@ -57,7 +60,8 @@ public final class JobBeans {
                 .filter(bean -> bean.getValue().type.equals(type))
                 .map(Map.Entry::getKey)
                 .filter(beans::containsSingleton)
-                .filter(name -> beans.findAnnotationOnBean(name, ConfigurationProperties.class) != null)
+                .filter(name ->
+                        beans.findAnnotationOnBean(name, ConfigurationProperties.class) != null && isRebinding())
                 .sorted()
                 .toList();
     }
@@ -67,8 +71,7 @@ public final class JobBeans {
         if (!(isScheduled && LeaderOnlyAdvice.isGuarded(bean)) && !isKnown(name)) {
             return false;
         }
-        if (!hasOneInstance(name)) {
-            byName.remove(name);
+        if (!hasOneInstance(name) || isExtraInstance(name, bean)) {
             warnOfUnknownCopy(originalsOf(name, type));
             return false;
         }
@@ -89,10 +92,27 @@ public final class JobBeans {
         return definition.isSingleton() || REFRESH_SCOPE.equals(definition.getScope());
     }
 
+    /** An application can initialize further objects under the name of a singleton that stays in use. */
+    private boolean isExtraInstance(String name, Object bean) {
+        Object singleton = beans.containsSingleton(name) ? beans.getSingleton(name) : null;
+        return singleton != null && targetOf(singleton) != targetOf(bean) && !isRebinding();
+    }
+
+    private static Object targetOf(Object bean) {
+        Object target = AopProxyUtils.getSingletonTarget(bean);
+        return target == null ? bean : targetOf(target);
+    }
+
+    /** Nothing else distinguishes Spring Cloud's copy from one that the application creates. */
+    private static boolean isRebinding() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(REBINDER)));
+    }
+
     private static void warnOfUnknownCopy(List<String> originals) {
         if (!originals.isEmpty()) {
             LOG.warn(
-                    "One of the beans {} was copied without its name, as in a refresh. The copy's jobs count as new, so they"
+                    "One of the beans {} was copied without its name in a refresh. The copy's jobs count as new, so they"
                             + " ignore pauses and can repeat work. Move @ConfigurationProperties to separate beans",
                     originals);
         }

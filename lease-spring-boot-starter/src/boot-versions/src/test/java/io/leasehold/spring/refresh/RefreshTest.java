@@ -260,12 +260,26 @@ class RefreshTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void aCopyThatFitsTwoBeansIsReportedAndReplacesNeither(CapturedOutput log) {
-        Instance leader = leadWithTwo(BoundCron.class);
-        leader.context().getBeanFactory().createBean(BoundCron.class);
+    void twoReboundBeansOfAClassKeepTheirNamesOrAreReported(CapturedOutput log) {
+        Instance leader = refresh(leadWithTwo(BoundCron.class)).runUntil("01 03:00");
 
-        assertThat(leader.jobs()).hasSize(3);
-        assertThat(log).contains("One of the beans [job, other] was copied without its name");
+        assertThat(cluster.runs()).hasSize(2);
+        assertThat(log.getAll().contains("One of the beans [job, other] was copied without its name"))
+                .isEqualTo(!leader.job().name().equals(NAME));
+    }
+
+    @Test
+    void theApplicationsOwnCopiesWorkBesideTheSingleton() {
+        Instance leader = lead(BoundCron.class);
+        var beans = leader.context().getBeanFactory();
+        beans.createBean(BoundCron.class);
+        BoundCron extra = new BoundCron();
+        beans.autowireBean(extra);
+        beans.initializeBean(extra, "job");
+
+        assertThat(leader.runUntil("01 03:00").jobs())
+                .extracting(JobStatus::successes)
+                .containsExactly(1L, 1L, 1L);
     }
 
     @ParameterizedTest
