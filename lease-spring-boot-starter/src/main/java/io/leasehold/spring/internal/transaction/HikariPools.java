@@ -5,7 +5,6 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.Advised;
 import org.springframework.boot.jdbc.DataSourceUnwrapper;
 import org.springframework.util.ClassUtils;
 
@@ -39,10 +38,7 @@ public final class HikariPools {
     /** The schema that the pool sets on PostgreSQL without committing it. Null if there is none, and for another pool. */
     public static @Nullable String uncommittedSchema(DataSource dataSource) {
         HikariDataSource pool = unwrap(dataSource);
-        // A scoped or lazy proxy would create its pool, or fail outside its scope.
-        if (pool == null
-                || (pool instanceof Advised proxy && !proxy.getTargetSource().isStatic())
-                || pool.isAutoCommit()) {
+        if (pool == null || pool.isAutoCommit()) {
             return null;
         }
         String driver = pool.getJdbcUrl() + " " + pool.getDataSourceClassName();

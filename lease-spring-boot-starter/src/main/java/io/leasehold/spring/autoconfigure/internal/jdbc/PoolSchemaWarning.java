@@ -32,7 +32,14 @@ public final class PoolSchemaWarning {
     }
 
     static void check(DataSource dataSource) {
-        String schema = HikariPools.uncommittedSchema(dataSource);
+        String schema;
+        try {
+            schema = HikariPools.uncommittedSchema(dataSource);
+        } catch (RuntimeException e) {
+            // A scoped or routing data source may have no pool at the moment.
+            LOG.debug("Can't read the schema of a pool", e);
+            return;
+        }
         if (schema != null && !schema.equals("public")) {
             LOG.warn(
                     "HikariCP doesn't commit the schema '{}', because auto-commit is off. A rollback, as in Leasehold's"

@@ -12,6 +12,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -34,6 +36,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** HikariCP with {@code auto-commit=false} on PostgreSQL. */
+@NullMarked
 @Tag("servers")
 @ExtendWith(OutputCaptureExtension.class)
 class ManualCommitPoolTest {
@@ -112,7 +115,7 @@ class ManualCommitPoolTest {
     })
     void anotherPoolGetsTheWarningIfARollbackUndoesItsSchema(
             boolean autoCommit,
-            String initSql,
+            @Nullable String initSql,
             boolean isolates,
             boolean isUndone,
             CapturedOutput log,
