@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
-import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.SmartTransactionObject;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -39,6 +39,7 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     private boolean suspended;
     private boolean scopeSucceeded;
     private boolean outcomeUnknown;
+    private boolean markedForRollback;
 
     CurrentTransaction(@Nullable Object transaction, @Nullable CurrentTransaction enclosing) {
         this.transaction = transaction;
@@ -108,7 +109,7 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
      * state's lock. JPA is flushed first, since a flush may fail or wait. Other managers would only repeat the callbacks.
      */
     void beforeCommit(DefaultTransactionStatus status) {
-        if (phase == Phase.OPEN && !commits.isEmpty() && isDoomed(status)) {
+        if (phase == Phase.OPEN && markedForRollback) {
             phase = Phase.DOOMED;
         }
         // Each context that shares the manager calls this.
@@ -122,10 +123,10 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     }
 
     /** Only JPA's mark is final. Other managers keep their own, and still commit if a {@code beforeCommit} callback has set it. */
-    private boolean isDoomed(DefaultTransactionStatus status) {
-        return transaction != null
+    private boolean hasFinalRollbackMark() {
+        return transaction instanceof SmartTransactionObject jpa
                 && transaction.getClass().getName().startsWith("org.springframework.orm.jpa.JpaTransactionManager")
-                && status.isGlobalRollbackOnly();
+                && jpa.isRollbackOnly();
     }
 
     /**
@@ -178,16 +179,13 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     @Override
     public void beforeCompletion() {
         commits.values().forEach(JoinedCommit::beforeCompletion);
+        // Spring reads the mark next. It would report a commit despite a later one.
+        markedForRollback = !commits.isEmpty() && hasFinalRollbackMark();
     }
 
     /** Spring also calls this at the end of a scope that has only joined a transaction which went unnoticed. */
     @Override
     public void afterCommit() {
-        if (phase == Phase.DOOMED) {
-            // Spring misses a mark that an execution listener has set. The work must not count as done.
-            throw new UnexpectedRollbackException(
-                    "JPA has rolled the transaction back, because it was marked as rollback-only");
-        }
         scopeSucceeded = true;
         if (transaction != null) {
             end(STATUS_COMMITTED);

@@ -12,6 +12,7 @@ import io.leasehold.spring.transaction.FencingOnServersTest.Order;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -145,7 +146,7 @@ class DoomedJpaTest {
     }
 
     @Test
-    void aRollbackThatSpringReportsAsACommitWritesNoCheckpoint() throws SQLException {
+    void aMarkThatComesTooLateForSpringIsStillReportedAsARollback() throws SQLException {
         lead(untagged(), leader -> {
             leader.store(1, () -> {});
             var manager = new JpaTransactionManager(leader.context().getBean(EntityManagerFactory.class));
@@ -157,10 +158,20 @@ class DoomedJpaTest {
             });
             manager.addListener(leader.context().getBean(TransactionListener.class));
 
-            assertThatThrownBy(() ->
-                            new TransactionTemplate(manager).executeWithoutResult(status -> leader.store(2, () -> {})))
-                    .isInstanceOf(UnexpectedRollbackException.class);
+            List<Integer> outcomes = new ArrayList<>();
+            Runnable watch =
+                    () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                        @Override
+                        public void afterCompletion(int status) {
+                            outcomes.add(status);
+                        }
+                    });
 
+            assertThatThrownBy(() ->
+                            new TransactionTemplate(manager).executeWithoutResult(status -> leader.store(2, watch)))
+                    .isInstanceOf(RuntimeException.class);
+
+            assertThat(outcomes).containsExactly(TransactionSynchronization.STATUS_ROLLED_BACK);
             assertStored(leader, 1);
         });
     }
