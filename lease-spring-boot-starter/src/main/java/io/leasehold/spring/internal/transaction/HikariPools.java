@@ -46,7 +46,10 @@ public final class HikariPools {
         String initSql = pool.getConnectionInitSql();
         boolean commits = initSql != null
                 && (pool.isIsolateInternalQueries() || COMMIT.matcher(initSql).find());
-        return isPostgres && !commits ? pool.getSchema() : null;
+        boolean isDefault = Pattern.compile("currentSchema=" + Pattern.quote(String.valueOf(pool.getSchema())) + "\\b")
+                .matcher(driver + pool.getDataSourceProperties())
+                .find();
+        return isPostgres && !commits && !isDefault ? pool.getSchema() : null;
     }
 
     private static @Nullable HikariDataSource unwrap(DataSource dataSource) {

@@ -144,6 +144,42 @@ class ManualCommitPoolTest {
         assertThat(log.getAll().contains(WARNING)).isEqualTo(isUndone);
     }
 
+    @Test
+    void aSchemaThatIsTheDriversDefaultGetsNoWarning(CapturedOutput log) {
+        admin.execute("create schema app");
+        application()
+                .withPropertyValues(
+                        "spring.datasource.hikari.schema=app", "spring.datasource.url=" + url + "&currentSchema=app")
+                .run(context -> await().until(context.getBean(LeaderLease.class)::isHeld));
+
+        assertThat(tables()).containsExactly("app.lease", "app.lease_state");
+        assertThat(log).doesNotContain(WARNING);
+    }
+
+    @Test
+    void theSearchPathChoosesBetweenTwoPairsOfTables() {
+        admin.execute("create schema app");
+        String searchPath = "spring.datasource.hikari.connection-init-sql=set search_path = %s; commit";
+        for (String schema : List.of("app", "public")) {
+            application().withPropertyValues(searchPath.formatted(schema)).run(context -> {
+                LeaderLease leader = context.getBean(LeaderLease.class);
+                await().until(leader::isHeld);
+                leader.state().commit("schema", schema);
+            });
+        }
+
+        application()
+                .withPropertyValues(
+                        "spring.datasource.hikari.schema=app",
+                        searchPath.formatted("public, app"),
+                        "lease.jdbc.initialize-schema=never")
+                .run(context -> {
+                    LeaderLease leader = context.getBean(LeaderLease.class);
+                    await().until(leader::isHeld);
+                    assertThat(leader.state().get("schema")).contains("public");
+                });
+    }
+
     static class ScopedPool {
         @Bean(defaultCandidate = false)
         @Scope(value = "step", proxyMode = ScopedProxyMode.TARGET_CLASS)
