@@ -107,7 +107,7 @@ final class CatchUpJob implements ScheduledJob {
     /** Continues where the job was cancelled. The record wouldn't show a run that is queued or in progress. */
     private synchronized void planAgain(Lease current) {
         Instant begin = timer.next();
-        if (repeatCutOffRun(current)) {
+        if (returned != null && retry(returned)) {
             return;
         }
         if (unplanned != null) {
@@ -117,22 +117,6 @@ final class CatchUpJob implements ScheduledJob {
             timer.cancelNext();
             planUnlessObsolete(call, later(begin, clock.instant()));
         }
-    }
-
-    /** Lets the new bean repeat a run that has failed on a destroyed one. Returns false if there is none. */
-    private boolean repeatCutOffRun(Lease current) {
-        ScheduledRun run = admitted;
-        if (run == null
-                || !run.wasCutOff()
-                || run.time().isBefore(earliest)
-                || isCancelled()
-                || current.isSurrendering()) {
-            return false;
-        }
-        admitted = null;
-        dropPlan();
-        scheduleFrom(current, run.time());
-        return true;
     }
 
     private synchronized void planNewSchedule(Lease current, JobRecord record) {
@@ -322,20 +306,30 @@ final class CatchUpJob implements ScheduledJob {
 
     /** Plans a retry instead of the next time, if the run was cut off or failed by the store, and there is time for one. */
     private synchronized boolean retry(Call failed) {
+        if (isCancelled()) {
+            // The retry is left to the next bean, if there is one.
+            return false;
+        }
         if (!failed.run().claimRetry()) {
-            return repeatCutOffRun(failed.term());
+            return false;
         }
         Instant now = clock.instant();
         Instant time = failed.run().time();
         Instant begin = now.plus(failed.backOff());
+        boolean replaced = failed.run().hasLostItsBean();
         if (isTooLate(time, begin) || !begin.isBefore(timeAfter(failed.run(), now))) {
-            history.missed(failed.term(), time, "It failed because of the store, and no time is left for a retry");
+            history.missed(
+                    failed.term(),
+                    time,
+                    (replaced ? "It failed on a replaced bean" : "It failed because of the store")
+                            + ", and no time is left for a retry");
             return false;
         }
         LOG.warn(
-                "{}: the job {} failed because of its database or the store; retrying its run for {} at {}",
+                "{}: the job {} {}; retrying its run for {} at {}",
                 failed.term(),
                 history.name(),
+                replaced ? "failed on a replaced bean" : "failed because of its database or the store",
                 time,
                 begin);
         Duration twice = failed.backOff().multipliedBy(2);

@@ -42,7 +42,7 @@ public final class ScheduledRun {
     private volatile boolean returned;
 
     private volatile boolean succeeded;
-    private volatile boolean cutOff;
+    private volatile boolean retried;
 
     private final AtomicBoolean attempting = new AtomicBoolean();
     private volatile @Nullable Runnable onIncomplete;
@@ -84,9 +84,13 @@ public final class ScheduledRun {
         onIncomplete = listener;
     }
 
-    /** Whether the store has failed the latest attempt before it completed. True only once for each attempt. */
+    /** Whether the latest attempt has failed because of the store, or on a destroyed bean. True only once for each attempt. */
     boolean claimRetry() {
-        return retryable.getAndSet(false);
+        boolean claimed = retryable.getAndSet(false);
+        if (claimed) {
+            retried = true;
+        }
+        return claimed;
     }
 
     void controlBy(JobControl own) {
@@ -109,9 +113,8 @@ public final class ScheduledRun {
         return request != null && request.repeats();
     }
 
-    /** Whether the latest attempt has failed while its bean's task was cancelled or the term was ending. */
-    boolean wasCutOff() {
-        return cutOff;
+    boolean hasLostItsBean() {
+        return cancelled.getAsBoolean();
     }
 
     boolean hasBegun() {
@@ -192,7 +195,7 @@ public final class ScheduledRun {
                 own.leave(this);
             }
             attempting.set(false);
-            if (listener != null && (retryable.get() || cutOff)) {
+            if (listener != null && retryable.get()) {
                 listener.run();
             }
         }
@@ -202,7 +205,6 @@ public final class ScheduledRun {
         begunIn = term;
         joined = null;
         returned = false;
-        cutOff = false;
         retryable.set(false);
         history.begin(time);
         TIME.set(time);
@@ -224,9 +226,10 @@ public final class ScheduledRun {
             StoreFailures failures = storeFailures;
             boolean failedByStore =
                     thrown != null && failures != null && failures.include(thrown, history.isUnwritten());
-            cutOff = isCutOff(term) && !history.hasCompleted(time);
+            // Only once, because the job itself may replace its bean.
+            boolean failedOnOldBean = hasLostItsBean() && !retried;
             // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
-            retryable.set(failedByStore && !isCutOff(term) && !history.hasCompleted(time));
+            retryable.set((failedByStore || failedOnOldBean) && !term.isSurrendering() && !history.hasCompleted(time));
         }
     }
 
@@ -236,7 +239,7 @@ public final class ScheduledRun {
     }
 
     private boolean isCutOff(Lease term) {
-        return term.isSurrendering() || cancelled.getAsBoolean();
+        return term.isSurrendering() || hasLostItsBean();
     }
 
     /** The run would be recorded before its work is done. */

@@ -194,6 +194,18 @@ class RefreshTest {
     }
 
     @Test
+    void aJobThatReplacesItsBeanAndThenFailsIsRetriedOnlyOnce() {
+        Instance leader = lead(BoundCatchUp.class);
+        cluster.inEachRun(() -> {
+            refresh(leader);
+            throw new IllegalStateException("The report has failed");
+        });
+        leader.runUntil("01 09:00");
+
+        assertThat(cluster.attempts()).hasSize(2);
+    }
+
+    @Test
     void aPollerKeepsItsInterval() {
         Instance leader = lead(ScopedPoller.class);
         refresh(refresh(leader.runUntil("01 00:20")).runUntil("01 00:40")).runUntil("01 01:30");
