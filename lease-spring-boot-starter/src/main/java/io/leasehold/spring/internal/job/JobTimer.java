@@ -76,6 +76,9 @@ final class JobTimer {
         @Override
         public boolean cancel(boolean mayInterruptIfRunning) {
             synchronized (JobTimer.this) {
+                if (!equals(handle) && LeftoverTasks.areBeingCancelled()) {
+                    return false;
+                }
                 boolean cancelled = super.cancel(mayInterruptIfRunning);
                 Future<?> run = pending;
                 if (run != null && equals(handle)) {

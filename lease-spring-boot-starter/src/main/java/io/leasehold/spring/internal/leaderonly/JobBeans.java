@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.LeftoverTasks;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -130,7 +131,7 @@ public final class JobBeans {
                 && byName.replace(name, known, new Instances(known.type, known.current, List.of()))) {
             for (var scheduling : beans.getBeansOfType(ScheduledAnnotationBeanPostProcessor.class, false, false)
                     .values()) {
-                known.replaced.forEach(earlier -> scheduling.postProcessBeforeDestruction(earlier, name));
+                known.replaced.forEach(earlier -> LeftoverTasks.cancel(scheduling, earlier, name));
             }
         }
     }

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -52,6 +53,10 @@ import org.springframework.context.support.SimpleThreadScope;
 @Timeout(120)
 class RefreshTest {
     private static final String NAME = "job.run";
+
+    /** Whether Spring cancels the tasks of a destroyed proxy, which cuts off their runs. */
+    private static final boolean SPRING_CANCELS =
+            !SpringBootVersion.getVersion().matches("3\\..*|4\\.0\\.0");
 
     private final JobCluster cluster = new JobCluster();
 
@@ -170,7 +175,7 @@ class RefreshTest {
 
     @ParameterizedTest
     @ValueSource(classes = {ScopedCatchUp.class, BoundCatchUp.class})
-    void aRunThatFailsOnAReplacedBeanRollsBackAndIsRepeated(Class<?> job) {
+    void aRunThatFailsOnAReplacedBeanCommitsOnce(Class<?> job) {
         Instance leader = lead(job);
         cluster.inEachRun(() -> {
             cluster.inEachRun(() -> {});
@@ -179,7 +184,7 @@ class RefreshTest {
         });
         leader.runUntil("01 03:00");
 
-        assertThat(cluster.attempts()).hasSize(2);
+        assertThat(cluster.attempts()).hasSize(SPRING_CANCELS ? 2 : 1);
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
@@ -194,7 +199,7 @@ class RefreshTest {
     }
 
     @Test
-    void aJobThatReplacesItsBeanAndThenFailsIsRetriedOnlyOnce() {
+    void aJobThatReplacesItsBeanAndThenFailsIsRetriedAtMostOnce() {
         Instance leader = lead(BoundCatchUp.class);
         cluster.inEachRun(() -> {
             refresh(leader);
@@ -202,7 +207,7 @@ class RefreshTest {
         });
         leader.runUntil("01 09:00");
 
-        assertThat(cluster.attempts()).hasSize(2);
+        assertThat(cluster.attempts()).hasSize(SPRING_CANCELS ? 2 : 1);
     }
 
     @Test
