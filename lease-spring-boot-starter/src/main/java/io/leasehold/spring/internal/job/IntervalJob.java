@@ -29,6 +29,7 @@ final class IntervalJob implements ScheduledJob {
     private long generation;
 
     private boolean called;
+    private Instant lastCall = Instant.MIN;
 
     /** Whether this instance was the leader at its first call. Such a start begins with a run, whatever the record says. */
     private boolean startedAsLeader;
@@ -80,8 +81,11 @@ final class IntervalJob implements ScheduledJob {
         long own = generation;
         Instant now = clock.instant();
         Instant due = timer.next();
-        timer.follow(schedule()
-                .submit(scheduler, task.forScheduler(() -> call(own)), due == null || due.isBefore(now) ? now : due));
+        if (due == null || !due.isAfter(now)) {
+            // A timer that was cancelled during a call still shows the time of that call.
+            due = lastCall.plus(schedule().period());
+        }
+        timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(own)), due.isBefore(now) ? now : due));
     }
 
     private void call(long byTimer) {
@@ -95,6 +99,7 @@ final class IntervalJob implements ScheduledJob {
     private synchronized void noteCall() {
         startedAsLeader |= !called && leads.getAsBoolean();
         called = true;
+        lastCall = clock.instant();
     }
 
     /** A call can arrive while a term begins. It either runs and keeps its timer, or is skipped for the new timer's call. */

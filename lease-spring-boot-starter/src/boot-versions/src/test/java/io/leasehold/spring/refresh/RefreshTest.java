@@ -213,6 +213,7 @@ class RefreshTest {
     @Test
     void aPollerKeepsItsInterval() {
         Instance leader = lead(ScopedPoller.class);
+        duringRun(leader, "01 00:00", () -> refresh(leader));
         refresh(refresh(leader.runUntil("01 00:20")).runUntil("01 00:40")).runUntil("01 01:30");
 
         assertThat(cluster.runs()).containsExactly(at("01 00:00"), at("01 01:00"));
