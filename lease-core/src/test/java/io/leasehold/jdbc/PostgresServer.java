@@ -19,7 +19,12 @@ public final class PostgresServer {
         ((Logger) LoggerFactory.getLogger("io.zonky.test")).setLevel(Level.WARN);
         try {
             // Spring Boot resets that level, and the server's errors quote data that tests search the log for.
-            return builder().setServerConfig("log_min_messages", "fatal").start();
+            return builder()
+                    .setServerConfig("log_min_messages", "fatal")
+                    // The server would keep pg_ctl's pipe open. The JDK then remembers pg_ctl's exit, and reports it
+                    // for a later process that gets the same id.
+                    .setOutputRedirector(ProcessBuilder.Redirect.DISCARD)
+                    .start();
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
