@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * jar is alone on the class path.
  */
 final class CheckCommand {
-    private static final FileOperations FILES = new SystemFiles(FileStores.Options.DEFAULTS);
+    private static final FileOperations FILES = FileOperations.ofThisHost(FileStores.Options.DEFAULTS);
     private static final byte[] CONTENTS = {1};
     private static final long LARGEST_SKEW_MS = 5_000;
     private static final Pattern KIND = Pattern.compile("\"kind\"\\s*:\\s*\"(lease|state)\"");
@@ -59,6 +59,7 @@ final class CheckCommand {
 
     private boolean isSuitable() {
         attempt("path", () -> {
+            FILES.requireSupported(path);
             DirectoryCheck.requireAbsolute(path);
             check.requireValidPath();
             return null;
@@ -99,7 +100,7 @@ final class CheckCommand {
             return;
         }
         attempt("contents", this::readContents);
-        Mount mount = Mount.of(path);
+        Mount mount = FILES.mount(path);
         attempt("file system" + (mount == null ? "" : " " + mount.type()), () -> warning(mount));
         attempt("exclusive creation", () -> {
             require(!isCreated(first), "creates a file that already exists");

@@ -137,7 +137,6 @@ final class DirectoryCheck {
         List<String> others = new ArrayList<>();
         for (String name : names) {
             if (!isIgnored(name) && !name.equals("lost+found") && !isEmptyDirectory(name)) {
-
                 others.add(name);
             }
         }
@@ -163,7 +162,6 @@ final class DirectoryCheck {
      * @throws LeaseConfigurationException if the directory doesn't exist and can't be created
      */
     void requireValidPath() {
-        requireSupported();
         Path parent = path.getParent();
         if (parent == null) {
             throw unsuitable(
@@ -269,16 +267,6 @@ final class DirectoryCheck {
                 throw unsuitable(
                         "cannot be reached: " + failed.getReason(), "Correct the path, or repair its mount.", e);
             }
-        }
-    }
-
-    /** The file stores rely on the atomic renames and exclusive links of POSIX. */
-    private void requireSupported() {
-        if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            throw unsuitable(
-                    "is on a file system without POSIX semantics, which the file store does not support yet (Windows)",
-                    "Run on Linux or macOS, or, for a new lease, use another store.",
-                    null);
         }
     }
 

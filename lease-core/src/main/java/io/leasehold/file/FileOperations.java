@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,6 +13,15 @@ import org.jspecify.annotations.Nullable;
  * answer other queries from a cache.
  */
 interface FileOperations {
+
+    /** Returns the operations for this operating system. */
+    static FileOperations ofThisHost(FileStores.Options options) {
+        FileOperations system = new SystemFiles(options);
+        return File.separatorChar == '\\' ? new WindowsFiles(system) : system;
+    }
+
+    /** Throws a {@link io.leasehold.store.LeaseConfigurationException} if these operations are unsafe in a directory. */
+    default void requireSupported(Path directory) {}
 
     /**
      * Lists the names in a directory. Throws {@link java.nio.file.NoSuchFileException} if the directory is missing. May

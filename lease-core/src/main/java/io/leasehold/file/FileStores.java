@@ -9,15 +9,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates stores for leases and their states in directories that all instances share. See
- * {@code lease-core/docs/files.md} for the
- * requirements.
+ * {@code lease-core/docs/files.md} for the requirements. On Windows, these stores are only for development on one host.
  */
 public final class FileStores {
     /**
      * Options for creating directories and files.
      *
      * @param create whether to create the directory if it is missing. Its parents are never created
-     * @param groupAccess whether the files' group may read and write them; otherwise only their owner can
+     * @param groupAccess whether the files' group may read and write them; otherwise only their owner can. It has
+     *     no effect on Windows, where files inherit the permissions of their directory
      */
     public record Options(boolean create, boolean groupAccess) {
 
@@ -30,8 +30,8 @@ public final class FileStores {
     private FileStores() {}
 
     /**
-     * Opens the lease in a directory, and checks that the directory can hold it. On a mount that is known to allow two
-     * leaders, it refuses a new lease, and logs an error for an existing one.
+     * Opens the lease in a directory, and checks that the directory can hold it. If the mount is known to allow two
+     * leaders, this method refuses a new lease, and logs an error for an existing one.
      *
      * @param path the absolute path of the directory, which is created if the options allow that
      * @param leaseName the lease's name, which must match the name in the directory's {@code marker.json}
@@ -57,12 +57,13 @@ public final class FileStores {
     }
 
     private static EpochDirectory directory(Path path, Kind kind, String leaseName, Options options) {
-        return directory(path, kind, leaseName, options, new SystemFiles(options));
+        return directory(path, kind, leaseName, options, FileOperations.ofThisHost(options));
     }
 
     static EpochDirectory directory(Path path, Kind kind, String leaseName, Options options, FileOperations system) {
-        Path absolute = DirectoryCheck.requireAbsolute(path);
         FileOperations files = new ReopeningFiles(system);
+        files.requireSupported(path);
+        Path absolute = DirectoryCheck.requireAbsolute(path);
         EpochDirectory directory = new EpochDirectory(absolute, kind, leaseName, files);
         new DirectoryCheck(absolute, files, options.create()).check(directory);
         new MountCheck(absolute, files).report();

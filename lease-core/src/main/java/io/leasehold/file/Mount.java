@@ -30,6 +30,9 @@ record Mount(String root, Path point, String type, String options) {
      */
     record Flaw(boolean isCertain, String what, String action) {}
 
+    /** Stands for the system drive of Windows, which has no table of mounts. */
+    static final Mount WINDOWS = new Mount("", Path.of(""), "Windows", "");
+
     private static final Path MOUNTS = Path.of("/proc/self/mountinfo");
     private static final Pattern LINE =
             Pattern.compile("\\S+ \\S+ \\S+ (?<root>\\S+) (?<point>\\S+) .* - (?<type>\\S+ \\S*) (?<options>\\S+)");
@@ -84,6 +87,12 @@ record Mount(String root, Path point, String type, String options) {
     /** Returns why this mount is unsafe for a lease, or null if no problem is known. */
     @Nullable
     Flaw flaw() {
+        if (type.equals(WINDOWS.type)) {
+            return new Flaw(
+                    false,
+                    "is on Windows, where the file store is only for development on one host",
+                    "In production, use Linux or another store. See lease-core/docs/files.md.");
+        }
         if (WITHOUT_ATOMIC_WRITES.matcher(type).matches()) {
             return new Flaw(
                     true,

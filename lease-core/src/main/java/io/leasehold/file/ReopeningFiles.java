@@ -50,6 +50,11 @@ final class ReopeningFiles implements FileOperations {
     }
 
     @Override
+    public void requireSupported(Path directory) {
+        files.requireSupported(directory);
+    }
+
+    @Override
     public List<String> list(Path directory) throws IOException {
         return reopening(directory, () -> files.list(directory));
     }

@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.refusal.Refusals;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -25,7 +26,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** The operations on the real file system. Group access follows the options, regardless of the umask. */
+/** The operations on a POSIX file system. Group access follows the options, regardless of the umask. */
 final class SystemFiles implements FileOperations {
     private static final int SETGID = 02000;
 
@@ -37,6 +38,17 @@ final class SystemFiles implements FileOperations {
     SystemFiles(FileStores.Options options) {
         fileMode = PosixFilePermissions.fromString(options.groupAccess() ? "rw-rw----" : "rw-------");
         directoryMode = PosixFilePermissions.fromString(options.groupAccess() ? "rwxrwx---" : "rwx------");
+    }
+
+    /** The file stores rely on the atomic renames and exclusive links of POSIX. */
+    @Override
+    public void requireSupported(Path directory) {
+        if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            throw Refusals.store(
+                    directory + " is on a file system without POSIX semantics, which the file store does not support.",
+                    "Use a local disk, NFS or another store.",
+                    null);
+        }
     }
 
     @Override

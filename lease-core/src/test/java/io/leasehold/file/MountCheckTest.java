@@ -67,6 +67,16 @@ class MountCheckTest {
     }
 
     @Test
+    void allLeasesAndStatesOnWindowsGetOneWarning() throws Exception {
+        mount(new WindowsFiles(files).mount(point).type());
+
+        assertLeads("orders");
+        assertLeads("invoices");
+
+        assertThat(log.warnings()).singleElement().asString().contains("only for development", "files.md");
+    }
+
+    @Test
     void anOutageAtStartupOnlyPostponesTheRefusal() {
         mount(RCLONE);
         files.inject(Operation.LIST, Fault.FAILS);
