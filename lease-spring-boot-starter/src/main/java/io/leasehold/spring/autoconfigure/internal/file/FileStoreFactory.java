@@ -149,9 +149,13 @@ public final class FileStoreFactory implements StoreFactory {
             return false;
         }
         Path path = directory.apply(paths.first());
+        if (!path.isAbsolute()) {
+            // On Windows, a Linux path such as /mnt/shared/orders has a root but no drive, so no store can use it.
+            return path.getRoot() != null;
+        }
         Path parent = path.getParent();
         boolean canBeCreated = options(paths).create() && parent != null && Files.isWritable(parent);
-        return path.isAbsolute() && Files.notExists(path) && !canBeCreated;
+        return Files.notExists(path) && !canBeCreated;
     }
 
     /** The member leases of partitions and of {@code lease.spread} have a numeric suffix, as do their directories. */
