@@ -5,7 +5,7 @@ lease:
   name: orders
   file:
     # All instances must see this directory. On several hosts, use a shared volume.
-    path: /tmp/orders
+    path: ${java.io.tmpdir}/orders
 
 management:
   endpoints.web.exposure.include: health, lease, prometheus

@@ -59,15 +59,14 @@ final class PubSubProcesses implements AutoCloseable {
     }
 
     Process startInstance(String name, int port, Path jar, String... arguments) throws IOException {
-        List<String> command = java("-jar", jar.toString());
+        List<String> command = java("-Djava.io.tmpdir=" + directory, "-jar", jar.toString());
         command.addAll(List.of(arguments));
         command.addAll(List.of(
                 "--spring.cloud.gcp.pubsub.emulator-host=127.0.0.1:" + emulatorPort,
                 "--server.address=127.0.0.1",
                 "--server.port=" + port,
                 "--lease.ttl=1h",
-                "--lease.renew-interval=1s",
-                "--lease.file.path=" + lease()));
+                "--lease.renew-interval=1s"));
         return start(name, command);
     }
 
@@ -80,8 +79,9 @@ final class PubSubProcesses implements AutoCloseable {
         return process;
     }
 
+    /** Where the quickstart keeps its lease. */
     Path lease() {
-        return directory.resolve("lease");
+        return directory.resolve("orders");
     }
 
     String log(String name) throws IOException {

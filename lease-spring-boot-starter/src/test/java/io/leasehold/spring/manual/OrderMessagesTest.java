@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -111,7 +112,8 @@ class OrderMessagesTest {
 
     @Test
     void aTestWithoutAStoreNeedsNoVolume(@TempDir Path root, CapturedOutput output) {
-        withFileLease(root.resolve("mnt/shared/orders"))
+        // A Linux host may really have that volume.
+        withFileLease(OS.WINDOWS.isCurrentOs() ? Path.of("/mnt/shared/orders") : root.resolve("mnt/shared/orders"))
                 .withPropertyValues("lease.store=none")
                 .withBean(TestDetection.MARK, Object.class)
                 .withBean(PubSubTemplate.class, () -> pubSub.template)
@@ -128,7 +130,7 @@ class OrderMessagesTest {
     void anotherApplicationOnTheQuickstartsLeaseIsWarned(@TempDir Path directory, CapturedOutput output) {
         String quickstart = Page.read(Manual.ROOT.resolve("sample-app/quickstart/src/main/resources/application.yml"))
                 .text()
-                .replace("/tmp/orders", directory.toString());
+                .replace("${java.io.tmpdir}/orders", directory.toString());
 
         Applications.configured(Applications.with(), quickstart)
                 .withPropertyValues("lease.renew-interval=100ms")

@@ -44,7 +44,8 @@ public final class Demo {
     public static int run(String[] args, Class<?> application, PrintStream out) {
         Terminal terminal = new Terminal(out, System::nanoTime);
         if (System.getProperty("os.name").startsWith("Windows")) {
-            terminal.plain("The demo freezes processes with SIGSTOP, which Windows does not have. Use Linux or macOS.");
+            terminal.plain("The demo freezes processes with SIGSTOP, which Windows does not have. "
+                    + "Run it on Linux, or try the quickstart in sample-app/README.md.");
             return EXIT_UNFINISHED;
         }
         DemoOptions options;
