@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +41,9 @@ class CheckCommandTest {
     private static void requirePass(Path path) throws Exception {
         Result result = run("check", path.toString());
         assertThat(result.lines()).hasSizeGreaterThan(6).noneMatch(line -> line.startsWith("fail"));
+        assertThat(result.lines())
+                .filteredOn(line -> line.contains("only for development"))
+                .hasSize(OS.WINDOWS.isCurrentOs() ? 1 : 0);
         assertThat(result.status()).isZero();
     }
 
@@ -60,7 +64,7 @@ class CheckCommandTest {
         requireFail(
                 temporary.resolve("none").resolve("lease"),
                 "Only for a new lease, create " + temporary.resolve("none"));
-        requireFail(Path.of("lease"), "Use the absolute path");
+        requireFail(Path.of("lease"), OS.WINDOWS.isCurrentOs() ? "For development, use" : "Use the absolute path");
         requireFail(Path.of("/proc/lease"), "");
     }
 

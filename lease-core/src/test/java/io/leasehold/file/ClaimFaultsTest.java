@@ -7,6 +7,7 @@ import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.NeedsInodes;
 import io.leasehold.file.FaultyFiles.CrashedException;
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Operation;
@@ -184,6 +185,7 @@ class ClaimFaultsTest {
     }
 
     @Test
+    @NeedsInodes
     void aMarkerThatIsDeletedUnderAClaimIsWrittenAgain() throws Exception {
         files.after(calls(Operation.LINK), () -> directory.delete(EpochDirectory.MARKER));
         assertThat(store.replace(observed, own)).isEqualTo(WriteOutcome.CONFIRMED);

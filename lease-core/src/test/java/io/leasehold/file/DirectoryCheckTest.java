@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.leasehold.NeedsSymbolicLinks;
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Operation;
 import io.leasehold.store.LeaseConfigurationException;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A misconfigured directory fails the startup with a remedy. A temporary failure doesn't. */
@@ -55,7 +57,11 @@ class DirectoryCheckTest {
     void aRelativePathIsRefusedWithThePlaceThatItWouldBe() {
         Path path = Path.of("target", "..", "lease");
         assertThat(refused(path).problem())
-                .contains("relative", Path.of("lease").toAbsolutePath().toString());
+                .contains(
+                        "relative",
+                        OS.WINDOWS.isCurrentOs()
+                                ? "a drive"
+                                : Path.of("lease").toAbsolutePath().toString());
         assertThatThrownBy(() -> FileStores.state(path, "orders", FileStores.Options.DEFAULTS))
                 .isInstanceOf(LeaseConfigurationException.class)
                 .hasMessageContaining("relative");
@@ -70,6 +76,7 @@ class DirectoryCheckTest {
     }
 
     @Test
+    @NeedsSymbolicLinks
     void aParentThatCannotBeReachedIsNotCalledMissing() throws Exception {
         Path loop = Files.createSymbolicLink(temporary.resolve("loop"), temporary.resolve("loop"));
         assertThat(refused(loop.resolve("lease")).problem()).contains("cannot be reached");
@@ -150,6 +157,7 @@ class DirectoryCheckTest {
     }
 
     @Test
+    @NeedsSymbolicLinks
     void symbolicLinksInThePathAreFollowed() throws Exception {
         Path real = Files.createDirectory(temporary.resolve("real"));
         Path parent = Files.createSymbolicLink(temporary.resolve("link"), real);
@@ -161,6 +169,7 @@ class DirectoryCheckTest {
 
     /** The link's target may not be mounted yet. */
     @Test
+    @NeedsSymbolicLinks
     void aSymbolicLinkToNothingIsWaitedFor() throws Exception {
         Path path = Files.createSymbolicLink(temporary.resolve("lease"), temporary.resolve("none"));
         try (LogCapture log = new LogCapture(DirectoryCheck.class)) {
@@ -209,8 +218,8 @@ class DirectoryCheckTest {
         try (FileSystem files = FileSystems.newFileSystem(zip, Map.of("create", "true"))) {
             assertThatThrownBy(() -> open(files.getPath("/lease")))
                     .isInstanceOf(LeaseConfigurationException.class)
-                    .hasMessageContaining("POSIX")
-                    .hasMessageContaining("another store");
+                    .hasMessageContaining(OS.WINDOWS.isCurrentOs() ? "system drive" : "POSIX")
+                    .hasMessageContaining(OS.WINDOWS.isCurrentOs() ? "For development, use" : "another store");
         }
     }
 }

@@ -4,6 +4,7 @@ import static io.leasehold.file.FaultyFiles.calls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.NeedsInodes;
 import io.leasehold.file.FaultyFiles.CrashedException;
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Operation;
@@ -143,6 +144,7 @@ class DirectoryMarkerTest {
     }
 
     @Test
+    @NeedsInodes
     void aMarkerThatIsGoneIsWrittenAgainInTheVeryDirectoryInWhichItWasRead() throws Exception {
         FileStateStore store = state.stateStore();
         store.open(1, "a", "id").write(Map.of("orders", "17"));

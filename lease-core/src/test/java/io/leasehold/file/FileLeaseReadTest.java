@@ -4,6 +4,7 @@ import static io.leasehold.file.FaultyFiles.calls;
 import static io.leasehold.store.LeaseRecords.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Operation;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -79,6 +81,9 @@ class FileLeaseReadTest {
                 ".8.b5c5e6f0-0000-0000-0000-000000000000.tmp"
             })
     void aFileWithAMalformedEpochNameIsIgnored(String name) throws Exception {
+        assumeFalse(
+                OS.WINDOWS.isCurrentOs() && !name.equals(name.stripTrailing()),
+                "Needs a file name that ends in whitespace");
         hold(claim("a", 7));
         directory.write(name, Json.write(claim("b", 8)));
         assertThat(store.read().record()).isEqualTo(claim("a", 7));

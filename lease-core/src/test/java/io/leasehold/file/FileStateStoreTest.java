@@ -18,6 +18,8 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.Map;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileStateStoreTest {
@@ -113,6 +115,7 @@ class FileStateStoreTest {
         }
 
         @Test
+        @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Needs POSIX permissions")
         void theirDirectoriesAreCreatedOnFirstUseAndSharedWithTheGroup() throws Exception {
             StateStore partition = firstMember(new FileStores.Options(true, true))
                     .partition(17)

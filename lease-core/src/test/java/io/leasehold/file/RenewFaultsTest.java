@@ -8,6 +8,7 @@ import static io.leasehold.store.LeaseRecords.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.NeedsInodes;
 import io.leasehold.file.FaultyFiles.CrashedException;
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Hook;
@@ -102,6 +103,7 @@ class RenewFaultsTest {
     }
 
     @Test
+    @NeedsInodes
     void aMarkerThatIsDeletedUnderARenewIsWrittenAgain() throws Exception {
         assertThat(renewWith(Operation.MOVE, () -> directory.delete(EpochDirectory.MARKER)))
                 .isEqualTo(WriteOutcome.CONFIRMED);

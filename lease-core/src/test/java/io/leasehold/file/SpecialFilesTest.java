@@ -4,6 +4,7 @@ import static io.leasehold.store.LeaseRecords.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.NeedsSymbolicLinks;
 import io.leasehold.Requirements;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStoreException;
@@ -16,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A special file in place of an epoch's file never counts as missing or valid, and never blocks a reader. */
@@ -44,6 +47,7 @@ class SpecialFilesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Needs mkfifo")
     void aPipeNamedAsAnEpochIsRefusedByNameInsteadOfWaitedFor() throws Exception {
         makePipe(lease.path.resolve("term-7.json"));
         assertThatThrownBy(() -> lease.leaseStore().read())
@@ -52,6 +56,7 @@ class SpecialFilesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Needs mkfifo")
     void aPipeInThePlaceOfAMarkerIsRefusedByNameInsteadOfWaitedFor() throws Exception {
         makePipe(lease.path.resolve("marker.json"));
         assertThatThrownBy(() -> lease.leaseStore().read())
@@ -60,6 +65,7 @@ class SpecialFilesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Needs mkfifo")
     void aPipeNamedAsASegmentIsRefusedByNameInsteadOfWaitedFor() throws Exception {
         makePipe(state.path.resolve("term-7.json"));
         FileStateStore store = state.stateStore();
@@ -69,6 +75,7 @@ class SpecialFilesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Needs mkfifo")
     void aPipeDoesNotKeepAStoreFromBeingOpened() throws Exception {
         makePipe(lease.path.resolve("term-7.json"));
         assertThat(FileStores.lease(lease.path, "orders", FileStores.Options.DEFAULTS))
@@ -84,6 +91,7 @@ class SpecialFilesTest {
     }
 
     @Test
+    @NeedsSymbolicLinks
     void aLinkToNothingNamedAsAnEpochIsNotAbsentAndIsNamed() throws Exception {
         Files.createSymbolicLink(lease.path.resolve("term-7.json"), lease.path.resolve("nothing"));
         Files.createSymbolicLink(state.path.resolve("term-7.json"), state.path.resolve("nothing"));
@@ -96,6 +104,7 @@ class SpecialFilesTest {
     }
 
     @Test
+    @NeedsSymbolicLinks
     void aLinkToAFileIsReadAsThatFile() throws Exception {
         Files.move(lease.path.resolve("term-1.json"), lease.path.resolve("elsewhere"));
         Files.createSymbolicLink(lease.path.resolve("term-1.json"), lease.path.resolve("elsewhere"));

@@ -5,6 +5,7 @@ import static io.leasehold.file.FaultyFiles.number;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.NeedsInodes;
 import io.leasehold.file.FaultyFiles.CrashedException;
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Hook;
@@ -166,6 +167,7 @@ class StateFaultsTest {
     }
 
     @Test
+    @NeedsInodes
     void aMarkerThatIsDeletedUnderACommitIsWrittenAgain() {
         StateSession session = open();
         files.after(calls(Operation.MOVE), () -> directory.delete(EpochDirectory.MARKER));

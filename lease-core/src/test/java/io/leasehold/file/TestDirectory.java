@@ -18,7 +18,7 @@ final class TestDirectory {
 
     /** The file operations of one more process. */
     static FaultyFiles files() {
-        return new FaultyFiles(new SystemFiles(FileStores.Options.DEFAULTS));
+        return new FaultyFiles(FileOperations.ofThisHost(FileStores.Options.DEFAULTS));
     }
 
     EpochDirectory lease(FileOperations files) {

@@ -2,6 +2,8 @@ package io.leasehold.upgrade;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasehold.file.FaultyFiles;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +24,7 @@ public record FileStorage(Path root) implements Storage {
         Map<String, String> contents = new TreeMap<>();
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                contents.put(root.relativize(file).toString(), Files.readString(file));
+                contents.put(root.relativize(file).toString().replace(File.separatorChar, '/'), Files.readString(file));
             }
         }
         return contents;
@@ -33,7 +35,7 @@ public record FileStorage(Path root) implements Storage {
     public void load(Map<String, String> contents) throws IOException {
         for (Map.Entry<String, String> entry : contents.entrySet()) {
             Path file = root.resolve(entry.getKey());
-            Object inode = Files.getAttribute(Files.createDirectories(requireNonNull(file.getParent())), "unix:ino");
+            long inode = FaultyFiles.real().identity(Files.createDirectories(requireNonNull(file.getParent())));
             Files.writeString(file, entry.getValue().replaceFirst("\"directory\":-?\\d+", "\"directory\":" + inode));
         }
     }

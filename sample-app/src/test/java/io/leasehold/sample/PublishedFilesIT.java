@@ -83,9 +83,15 @@ class PublishedFilesIT {
 
     /** A pattern. An export has no .git, and a machine may have no git. */
     private static String expectedCommit() throws IOException {
-        Process git = new ProcessBuilder("sh", "-c", "git --git-dir=../.git rev-parse HEAD").start();
+        String any = "\\p{XDigit}{40}|unknown";
+        Process git;
+        try {
+            git = new ProcessBuilder("git", "--git-dir=../.git", "rev-parse", "HEAD").start();
+        } catch (IOException e) {
+            return any;
+        }
         String head = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
-        return git.onExit().join().exitValue() == 0 ? head + "(-dirty)?" : "\\p{XDigit}{40}|unknown";
+        return git.onExit().join().exitValue() == 0 ? head + "(-dirty)?" : any;
     }
 
     @ParameterizedTest

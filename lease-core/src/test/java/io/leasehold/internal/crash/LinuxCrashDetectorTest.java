@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.NeedsSymbolicLinks;
 import io.leasehold.faults.Signals;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Detects the end of a process on this host, with a fake {@code /proc} and with real processes. */
+@NeedsSymbolicLinks
 class LinuxCrashDetectorTest {
     private static final Path PROC = Path.of("/proc");
     private static final String BOOT = "0d5e7a4e-5b0e-4c3c-9f0e-2f6d3f6f2a11";

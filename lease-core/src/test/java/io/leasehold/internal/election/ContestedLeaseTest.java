@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.ManualClock;
+import io.leasehold.NeedsInodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +114,7 @@ class ContestedLeaseTest {
     }
 
     @Test
+    @NeedsInodes
     void aDirectoryThatIsEmptiedUnderItsHolderIsFilledAgain() {
         directory.deleteEpochs();
         directory.delete(directory.marker());

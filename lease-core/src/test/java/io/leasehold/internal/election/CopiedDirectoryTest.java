@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.ManualClock;
+import io.leasehold.NeedsInodes;
 import io.leasehold.file.FaultyFiles;
 import io.leasehold.file.FaultyFiles.Operation;
 import io.leasehold.file.LogCapture;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The path of instance A begins to lead to a copy of a directory, while instance B keeps the original. */
+@NeedsInodes
 class CopiedDirectoryTest {
     private static final Duration TTL = Duration.ofSeconds(30);
     private static final Duration RENEW = Duration.ofSeconds(5);

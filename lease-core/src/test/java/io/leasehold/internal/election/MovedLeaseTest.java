@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.ManualClock;
+import io.leasehold.NeedsInodes;
 import io.leasehold.file.LogCapture;
 import io.leasehold.state.StateStore;
 import java.io.IOException;
@@ -111,6 +112,7 @@ class MovedLeaseTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @NeedsInodes
     void aCompleteCopyLeadsAfterTheTtlAndNoSooner(boolean released) throws Exception {
         leadAndCopy(released);
         copy("state", "moved");
@@ -126,6 +128,7 @@ class MovedLeaseTest {
     /** On a mount with other inode numbers, the record of a live leader looks like this copy. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @NeedsInodes
     void aStandbyWithAShorterTtlWaitsForTheLongestTtlInACopy(boolean isOfNewestTerm) throws IOException {
         LeaseSettings brief =
                 LeaseSettings.builder("orders").ttl(Duration.ofSeconds(5)).build();

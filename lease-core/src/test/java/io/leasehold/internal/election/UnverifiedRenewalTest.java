@@ -7,6 +7,7 @@ import io.leasehold.HookedLeaseStore;
 import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.ManualClock;
+import io.leasehold.NeedsInodes;
 import io.leasehold.RecordingObserver;
 import io.leasehold.SurrenderReason;
 import io.leasehold.file.FaultyFiles;
@@ -246,6 +247,7 @@ public class UnverifiedRenewalTest {
     }
 
     @Test
+    @NeedsInodes
     void rule4NeverWritesIntoAnotherDirectory() throws IOException {
         Files.move(directory.path, directory.path.resolveSibling("moved"));
         Files.createDirectory(directory.path);

@@ -44,8 +44,10 @@ class LeaseAutoConfigurationTest {
                     .isEqualTo(LeaseSettings.builder("orders")
                             .application("orders")
                             .build());
-            assertThat(context.getBean(LeaseStore.class).location()).isEqualTo(directory + "/lease");
-            assertThat(context.getBean(StateStore.class).location()).isEqualTo(directory + "/lease/state");
+            assertThat(context.getBean(LeaseStore.class).location())
+                    .isEqualTo(directory.resolve("lease").toString());
+            assertThat(context.getBean(StateStore.class).location())
+                    .isEqualTo(directory.resolve("lease/state").toString());
             context.getBean(LeaderState.class).commit("a", "1");
             assertThat(directory.resolve("lease/state")).isDirectory();
         });

@@ -39,7 +39,7 @@ class CodeBlocksTest {
     private static final Set<String> IAM_POLICY = Set.of("Version", "Statement");
     private static final Pattern IMPORT = Pattern.compile("(?m)^import .*;$");
     private static final List<Page> TEST_SOURCES = Manual.files(Manual.ROOT, ".java")
-            .filter(path -> path.toString().matches(".*/src/(test|proof)/java/.*"))
+            .filter(path -> path.toUri().getPath().matches(".*/src/(test|proof)/java/.*"))
             .map(Page::read)
             .toList();
     private static final Map<String, String> WITHOUT_WHITESPACE = new HashMap<>();
