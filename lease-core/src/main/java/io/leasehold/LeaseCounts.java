@@ -4,13 +4,15 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * What has happened since the lease object was made. Immutable; every constant of each enum is present.
+ * A snapshot of this instance's counters, which start when the {@link LeaderLease} is created. Immutable. Each map has
+ * an entry for every constant of its enum.
  *
- * @param acquired terms begun
- * @param surrendered terms ended, by reason
- * @param renewals renews tried, by outcome
- * @param commits commits of the state, by outcome
- * @param handOvers what it took to take over from others
+ * @param acquired the number of terms that have begun
+ * @param surrendered the number of terms that have ended or are ending, by reason.
+ *     {@link SurrenderReason#STATE_UNAVAILABLE} also counts claims that expired because the state couldn't be opened
+ * @param renewals the number of attempted renewals, by outcome
+ * @param commits the number of commits to the state, by outcome
+ * @param handOvers the number and the duration of hand-overs from other instances
  */
 public record LeaseCounts(
         long acquired,
@@ -20,32 +22,38 @@ public record LeaseCounts(
         HandOvers handOvers) {
 
     /**
-     * Terms that followed that of another holder, whose work has begun, and how long that took: from when this process, as a
-     * standby, last saw the other's lease change (a renew, or its release) until all listeners had returned from {@code
-     * onAcquired}. Only where it saw such a change: what began before it watched cannot be told.
+     * The hand-overs from other instances to this one. A hand-over begins when this instance, as a standby, last saw
+     * the previous leader renew or release the lease. It ends when every listener has returned from
+     * {@link LeaseListener#onAcquired}.
      *
-     * @param number how many
-     * @param time the time that they took together
+     * <p>A hand-over isn't counted if the work didn't start. It also isn't counted if this instance never saw the lease
+     * change, because its beginning is then unknown.
+     *
+     * @param number the number of hand-overs
+     * @param time their total duration
      */
     public record HandOvers(long number, Duration time) {}
 
-    /** How a renew ended. */
+    /** How a renewal ended. */
     public enum RenewOutcome {
-        /** It is known to be in the store, and nothing higher is. */
+        /** The renewal is known to be in the store, and the store has no higher epoch. */
         CONFIRMED,
-        /** It was written, but the read before or after the write did not confirm it. */
+        /** The renewal was written, but the read before or after the write didn't confirm it. */
         UNVERIFIED,
-        /** It failed, was given up, or had no answer in time. It may have been written. */
+        /** The renewal failed, was abandoned, or timed out. It may have been written. */
         FAILED
     }
 
-    /** How a commit of the state ended. */
+    /** How a commit to the state ended. */
     public enum CommitOutcome {
-        /** Durable, and in every later state. */
+        /** The commit is durable, and every later state includes it. */
         ACKNOWLEDGED,
-        /** Refused for a higher epoch. */
+        /** The commit was refused, because the state has a higher epoch, or was changed or set back from outside. */
         FENCED,
-        /** Failed. Outside a transaction, it may have been written. */
+        /**
+         * The commit failed. It may have been written if it ran outside a transaction, or if its transaction's outcome
+         * is unknown.
+         */
         UNKNOWN
     }
 }

@@ -4,62 +4,90 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches what a contender does, such as to measure or to trace it. It is called on the threads that do the work, never under
- * a lock, and must not block: a renew waits for it. Whatever it throws is logged, once for a streak, and changes nothing.
+ * Observes this instance's operations on a lease, for example to measure or trace them. Add an observer with
+ * {@link LeaderLease#addObserver} before the lease starts. This one logs the outcome and the duration of each
+ * operation:
+ *
+ * <pre>{@code
+ * lease.addObserver((operation, name, holder, epoch) -> {
+ *     long startNs = System.nanoTime();
+ *     return (outcome, failure) ->
+ *             log.debug("{} of {}: {} after {} ns", operation, name, outcome, System.nanoTime() - startNs);
+ * });
+ * }</pre>
+ *
+ * <p>The calls run on the threads that perform the operations, and never under a lock. An observer must be thread-safe.
+ * It must not block, because that would delay renewals.
+ *
+ * <p>An exception from an observer doesn't affect the operation. If an observer keeps failing, only its first exception
+ * is logged.
  */
 public interface LeaseObserver {
 
     /**
-     * An operation begins. Several can be under way at once, and one can end on another thread than it began.
+     * Called when an operation begins. Several operations can run at once. An operation can begin on one thread and end
+     * on another.
      *
-     * @param operation what begins
+     * @param operation the operation that begins
      * @param lease the lease's name
-     * @param holder the id of this contender
-     * @param epoch the term that it belongs to, or that is claimed
-     * @return what is told how it goes on
+     * @param holder this instance's holder id
+     * @param epoch the epoch of the operation's term, or the epoch that is being claimed
+     * @return a callback for the operation's outcome
      */
     Observed begin(Operation operation, String lease, String holder, long epoch);
 
-    /** One operation that is under way. */
+    /** The callback for one running operation. */
     interface Observed {
 
         /**
-         * This thread goes on with the operation until the scope is closed. May be called several times, by several threads;
-         * {@link Operation#DRAIN} is waited for by no thread and has no scope.
+         * Called when the current thread begins or resumes work on the operation. This can happen several times, and on
+         * several threads. It never happens for {@link Operation#DRAIN}, because no thread waits for that operation.
          *
-         * @return the scope, closed by the same thread
+         * @return a scope, which the same thread closes when it stops working on the operation
          */
         default Scope enter() {
             return () -> {};
         }
 
         /**
-         * The operation has ended. Called once.
+         * Called once, when the operation has ended.
          *
-         * @param outcome one of the outcomes of the operation
-         * @param failure why it failed, where an exception tells
+         * @param outcome one of the operation's {@linkplain Operation#outcomes() possible outcomes}
+         * @param failure the exception that caused the outcome; null if there is none
          */
         void end(Outcome outcome, @Nullable Throwable failure);
     }
 
-    /** The time for which a thread works on an operation. */
+    /** The period in which one thread works on an operation. */
     interface Scope {
 
-        /** The thread leaves the operation, which has ended or goes on later. */
+        /** Called when the thread stops working on the operation. The operation may continue later. */
         void close();
     }
 
-    /** What a contender does that can be observed. */
+    /** The operations that can be observed. */
     enum Operation {
-        /** A claim that was made, from before its write until its state is open and the term begins, or it is given up. */
+        /**
+         * One attempt to become the leader. It begins before the claim is written to the lease store. It ends when the
+         * state is open and the term begins, or when this instance gives up the claim.
+         */
         ACQUIRE,
-        /** The start of a term's work: from the term's beginning until every listener has returned from {@code onAcquired}. */
+        /**
+         * The start of the leader's work. It lasts from the beginning of the term until every listener has returned
+         * from {@link LeaseListener#onAcquired}.
+         */
         START,
-        /** One attempt to renew: the look at the lease, and the write that follows it. */
+        /** One attempt to renew the lease. It covers the write, and any read that precedes it. */
         RENEW,
-        /** One write of the state, which may be that of several commits. */
+        /**
+         * One write of the state, which can contain several commits. A write within the application's transaction isn't
+         * observed.
+         */
         COMMIT,
-        /** The end of a term: from the surrender until the lease is released, its work has stopped or its deadline has passed. */
+        /**
+         * The end of a term. It begins when the leader starts to step down or loses the lease. It ends when the lease
+         * is released, the work has stopped without a release, or the deadline has passed.
+         */
         DRAIN;
 
         /** {@return the possible outcomes, the desired one first} */
@@ -82,33 +110,42 @@ public interface LeaseObserver {
         }
     }
 
-    /** How a {@link Operation} ended. */
+    /** How an {@link Operation} ended. */
     enum Outcome {
-        /** The claim was won, its state is open, and the term begins. */
+        /** The claim succeeded, the state is open, and the term begins. */
         ACQUIRED,
-        /** Another claimed first, or the claim could not be confirmed and was given up. */
+        /** Another instance claimed the lease first, or this instance gave up a claim that it couldn't confirm. */
         LOST,
-        /** Every listener has begun its work. */
+        /** Every listener has started its work. */
         STARTED,
-        /** The term's end, or a close, came first. */
+        /** The term began to end, or the lease was closed, before the operation completed. */
         ABANDONED,
-        /** The renew is known to be in the store, and nothing higher is. */
+        /** The renewal is known to be in the store, and the store has no higher epoch. */
         CONFIRMED,
-        /** The renewal was written, but is unverified. */
+        /** The renewal was written, but the read before or after the write didn't confirm it. */
         UNVERIFIED,
-        /** A higher epoch, or another claim of the same one, was found. */
+        /** The lease store has a higher epoch, or another claim of the same epoch. */
         SUPERSEDED,
-        /** The write is durable, and in every later state. */
+        /** The write is durable, and every later state includes it. */
         ACKNOWLEDGED,
-        /** A higher epoch was found in the state. */
+        /** The state has a higher epoch, or was changed or set back from outside. */
         FENCED,
-        /** The work has stopped, and the lease was given back. */
+        /** The work has stopped, and the lease was released. */
         RELEASED,
-        /** The work has stopped, and the lease was not given back: it was another's already, or the write failed. */
+        /**
+         * The work has stopped, but the lease wasn't released. The term had already ended, another instance held the
+         * lease, or the write failed.
+         */
         STOPPED,
-        /** The deadline passed first; where an exception is the cause, it is the last of them. */
+        /**
+         * The deadline passed before the operation completed. If exceptions caused the delay, {@link Observed#end}
+         * receives the last one.
+         */
         EXPIRED,
-        /** An exception, or an answer that cannot be understood: what was written, if anything, is not known. */
+        /**
+         * The operation threw an exception, or the store's response was unreadable. It is unknown whether anything was
+         * written. For {@link Operation#START}, the work failed to start.
+         */
         FAILED
     }
 }

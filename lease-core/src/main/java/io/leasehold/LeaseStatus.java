@@ -8,30 +8,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a contender stood when it was asked.
+ * A snapshot of this instance's role in the election. Immutable.
  *
- * @param phase what this process does
- * @param holder this process in the lease: its own holder id
- * @param epoch the epoch of its own term while it holds, else the highest it has seen; 0 for none
- * @param currentHolder who leads, as last seen; null if no leader is known: the lease was released or has run out, its holder's
- *     process has ended, or the last look failed
- * @param remaining how long the term lasts if nothing more is confirmed; zero on a standby
- * @param resting how long this process doesn't lead, because it was told to {@linkplain LeaderLease#rest rest}; zero when it
- *     takes part in the election, and before the start
- * @param lastConfirmed when the last renew, or the claim, of the current term was confirmed, by the wall clock; null on a
+ * @param phase this instance's phase in the election
+ * @param holder this instance's own holder id
+ * @param epoch on the leader, the epoch of its term. Otherwise the highest epoch that this instance has seen, or 0 if
+ *     it has seen none
+ * @param currentHolder the leader's holder id, as last seen. Null if no leader is known: the lease was released or has
+ *     expired, the leader's process has ended, or the last read or claim failed
+ * @param remaining how long the term lasts without another confirmed renewal; zero on a standby
+ * @param resting how much longer this instance {@linkplain LeaderLease#rest rests} and therefore doesn't lead; zero if
+ *     it isn't resting, and before the start
+ * @param lastConfirmed the wall-clock time at which the term's last confirmed renewal or its claim began; null on a
  *     standby
- * @param sinceConfirmed the time since then, by the monotonic or the wall clock, whichever shows more; zero on a standby
- * @param unverifiedRenews how many renewals were unverified: the sum of {@link LeaseCounts.RenewOutcome#UNVERIFIED}
- *     and {@link LeaseCounts.RenewOutcome#FAILED}. A renewal that hangs counts when the leader steps down for lack of it, and
- *     at the latest at the deadline. One that is refused because another instance leads doesn't count
- * @param unverifiedStreak how many of them there were in a row; 0 again once a renewal is confirmed, or this process has
- *     read the lease as a standby, or has left the election
- * @param reachable whether the last call to the lease store succeeded. False also while a call has been blocked for a ttl
- * @param lastFailure why the lease store failed last; null where it never did
- * @param stateFailure of a holder, why it could not write or find its state when it last tried, or that this call has been
- *     blocked for a ttl; of a standby, why the state cannot be read or opened at present; null where nothing is wrong,
- *     or there is no state store
- * @param history who led when, as the lease has it; {@link #terms()} reads it
+ * @param sinceConfirmed the time since {@code lastConfirmed}, by the monotonic clock or the wall clock, whichever shows
+ *     more; zero on a standby
+ * @param unverifiedRenews the number of unverified renewals, which is the sum of
+ *     {@link LeaseCounts.RenewOutcome#UNVERIFIED} and {@link LeaseCounts.RenewOutcome#FAILED}. A hanging renewal is
+ *     counted when it makes the leader step down, and at the latest at the deadline. A renewal that is refused because
+ *     another instance leads isn't counted
+ * @param unverifiedStreak the number of consecutive unverified renewals. It returns to 0 when a renewal is confirmed,
+ *     when this instance reads the lease as a standby, or when it leaves the election
+ * @param reachable whether the last call to the lease store succeeded. It is also false while a call has been blocked
+ *     for a ttl, or if a standby couldn't read the state before a claim
+ * @param lastFailure a description of the lease store's last failure; null if it has never failed
+ * @param stateFailure on the leader, why its last write or check of the state failed. This includes a call that has
+ *     been blocked for a ttl. On a standby, why the state currently can't be read or opened. Null if there is no
+ *     failure, or no state store
+ * @param history the recent terms, in the form in which the lease stores them. Use {@link #terms()} to read them
  */
 public record LeaseStatus(
         Phase phase,
@@ -50,7 +54,7 @@ public record LeaseStatus(
         String history) {
 
     /**
-     * Creates a status without a history, of an instance that does not rest.
+     * Creates a status without a history, for an instance that isn't resting.
      *
      * @param phase see {@link #phase()}
      * @param holder see {@link #holder()}
@@ -122,8 +126,9 @@ public record LeaseStatus(
     }
 
     /**
-     * {@return this process's role in one word} It is {@code leader} until the term is over and its work has stopped,
-     * {@code standby} otherwise, and {@code none} if the lease isn't started.
+     * {@return this instance's role in one word} The role is {@code leader} during a term, and until the term's work
+     * has stopped or its deadline has passed. It is {@code none} in the phase {@link Phase#CLOSED}, and {@code standby}
+     * otherwise.
      */
     public String role() {
         return switch (phase()) {
@@ -133,16 +138,16 @@ public record LeaseStatus(
         };
     }
 
-    /** Where one contender stands. */
+    /** An instance's phase in the election. */
     @SuppressWarnings("deprecation")
     public enum Phase implements LeasePhase {
-        /** Does not hold the lease, watches it, and claims it when it may. */
+        /** The instance doesn't hold the lease. It watches the lease, and claims it when it becomes available. */
         STANDBY,
-        /** Holds the lease; its listeners work. */
+        /** The instance holds the lease, and its listeners do the leader's work. */
         HOLDING,
-        /** A surrender has begun; its listeners are stopping. */
+        /** The instance is stepping down or has lost the lease, and its listeners are stopping. */
         DRAINING,
-        /** Does not contend: not started, or closed. */
+        /** The instance isn't in the election: it hasn't started, is closed, or is configured never to lead. */
         CLOSED
     }
 }

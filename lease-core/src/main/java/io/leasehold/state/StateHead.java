@@ -4,14 +4,15 @@ import io.leasehold.store.StateVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a state store remembers of a lease.
+ * A summary of a lease's stored state, without the checkpoints. Immutable.
  *
- * @param epoch the highest epoch that was ever opened, 0 for none: no later claim may be at or below it
- * @param leaseId the id of the lease that the state belongs to; null where the state was never opened
- * @param newest the write that a later term would begin with
+ * @param epoch the highest epoch that has ever opened the state, or 0 if none has. Every later claim must have a higher
+ *     epoch
+ * @param leaseId the id of the lease that the state belongs to; null if the state was never opened
+ * @param newest the version of the newest write, from which the next term would continue
  */
 public record StateHead(long epoch, @Nullable String leaseId, StateVersion newest) {
 
-    /** A state that was never opened, or none at all. */
+    /** The head of a state that was never opened, or of a lease without a state. */
     public static final StateHead NONE = new StateHead(0, null, StateVersion.NONE);
 }
