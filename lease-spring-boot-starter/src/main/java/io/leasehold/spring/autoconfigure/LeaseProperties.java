@@ -31,7 +31,8 @@ import org.springframework.boot.convert.DurationUnit;
  *     leaders. Defaults to spring.application.name.
  * @param holderId Prefix of the id of this process. A random suffix is appended. Defaults to the host name and the
  *     process id.
- * @param store Where the lease is kept. With "none" this instance always leads, without an election.
+ * @param store Where the lease is kept. With "none" this instance leads without an election, so run only one. At
+ *     startup, it waits while the store that has its state shows a live leader.
  * @param file the properties of the file store
  * @param state the properties of the state
  * @param ttl How long the lease is valid without a renewal, and how long a standby waits before it takes over. Defaults
@@ -152,7 +153,7 @@ record LeaseProperties(
         S3,
         /** In MongoDB. */
         MONGODB,
-        /** No store. For a lease, this instance always leads. For a state, the lease has no state. */
+        /** No store. For a lease, there is no election. For a state, the lease has no state. */
         NONE
     }
 

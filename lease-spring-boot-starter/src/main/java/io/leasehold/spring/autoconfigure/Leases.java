@@ -79,9 +79,7 @@ final class Leases {
         LeaseSettings settings = settings(name);
         LeaseStore store = leases;
         if (properties.store() == Store.NONE) {
-            LOG.info(
-                    "Lease {}: lease.store is none, so this instance always leads, without an election",
-                    settings.name());
+            LOG.info("Lease {}: lease.store is none, so there is no election. Run only one instance", settings.name());
             store = new SingleInstanceStore(leases, states, true, LeaseRuntime.of(context));
         }
         return new LeaderLease(settings, store, states);

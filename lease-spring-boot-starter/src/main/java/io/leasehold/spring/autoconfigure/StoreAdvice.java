@@ -71,7 +71,7 @@ final class StoreAdvice {
             case S3 -> "# In an S3 bucket" + choice + "\nlease.s3.bucket=<name of an existing bucket>";
             case FILE -> "# In a directory that all instances share" + choice + "\nlease.file.path=<absolute path>";
             case NONE ->
-                "# Only for a single instance, which always leads. Its checkpoints may be in memory only" + choice;
+                "# Only for a single instance, without an election. Its checkpoints may be in memory only" + choice;
         };
     }
 
