@@ -4,7 +4,10 @@ import java.util.Map;
 
 /** Lists the instances of the application. This bean exists only with {@code lease.spread}. */
 public interface LeaseInstances {
-    /** The readiness of an instance that holds the lease or could take over. */
+    /**
+     * The readiness of a leader or a standby that can read the lease and its state, and isn't resting. A ready standby
+     * may still be unable to write to the store.
+     */
     String READY = "ready";
 
     /**

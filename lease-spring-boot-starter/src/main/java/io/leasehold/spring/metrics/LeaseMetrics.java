@@ -110,7 +110,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         meters.gauge("lease.role", "1 while this process holds the lease, else 0", lease -> lease.isHeld() ? 1 : 0);
         meters.gauge(
                 "lease.standby",
-                "1 while this process could take over, else 0",
+                "1 on a standby that can read the lease and its state and isn't resting, else 0",
                 lease -> isReady(lease.status()) ? 1 : 0);
         int candidate = managed.isCandidate() ? 1 : 0;
         meters.gauge("lease.candidate", "0 if this process is configured never to lead, else 1", lease -> candidate);
