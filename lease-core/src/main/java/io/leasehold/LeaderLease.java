@@ -116,8 +116,8 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Stops logging who leads, from the next start on. Use it if the lease is part of a component that logs this
-     * itself.
+     * Stops logging which instance leads, from the next start on. Use it if the lease is part of a component that logs
+     * this itself.
      */
     public synchronized void logWarningsOnly() {
         log = NOPLogger.NOP_LOGGER;
@@ -136,9 +136,10 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Turns off all crash detectors, also those that are added later. This process then waits for the ttl when a leader crashes.
-     * It doesn't name itself in the lease, so other instances, of any release, wait for its ttl, too. Use it if processes or
-     * running machines are cloned. Allowed until the lease is started.
+     * Turns off all crash detectors, including those that are added later. This process then waits for the ttl when a
+     * leader crashes. It also leaves its process name out of the lease record. If it crashes, other instances therefore
+     * wait for the ttl too, whichever Leasehold version they run. Use this method if processes or running machines are
+     * cloned. Allowed until the lease is started.
      *
      * @throws IllegalStateException when the lease is started
      */
@@ -322,7 +323,7 @@ public final class LeaderLease implements AutoCloseable {
      * own work must not call it. Fails like a commit of {@link LeaderState}, and joins no transaction. The records of
      * scheduled jobs and the pauses stay as they are. The removed keys are logged.
      *
-     * <p>Not guaranteed: that a thread which no listener stops leaves the entries alone in the next term. Give such a thread
+     * <p>A thread that no listener stops can still change the new entries in the next term. Give such a thread
      * {@link Lease#state()}.
      *
      * @param entries the new state
@@ -349,8 +350,8 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Like {@link #setCheckpoints(Map, Map)}, but only in one term. The change ends that term, so a repeated call can't set
-     * back work that has moved on.
+     * Like {@link #setCheckpoints(Map, Map)}, but only in one term. The change ends that term, so a repeated call can't
+     * undo progress that the work has made since.
      *
      * @param epoch the epoch of the current term
      * @param entries the new values

@@ -5,7 +5,7 @@ public class NotHolderException extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * A refusal.
+     * Creates the exception.
      *
      * @param message which lease, and what was refused
      */

@@ -8,9 +8,12 @@ public enum SurrenderReason {
     CLOSED,
     /** Another instance holds a higher epoch, or has overwritten this term's record. */
     SUPERSEDED,
-    /** No renewal was confirmed by the drain point. */
+    /** No renewal was confirmed by the drain point, which is one drain timeout before the deadline. */
     UNCONFIRMED,
-    /** The deadline passed before anything else could end the term: a freeze, a suspend, a clock set forward. */
+    /**
+     * The deadline passed before anything else could end the term. For example, the process froze, the machine was
+     * suspended, or the clock was set forward.
+     */
     EXPIRED,
     /** The state store refused a commit because a higher epoch was opened there. */
     FENCED,

@@ -267,7 +267,7 @@ public final class JdbcLeaseStore extends ConditionalLeaseStore {
         return "jdbc:" + table + "/" + name;
     }
 
-    /** Returns the connection to the pool if no other lease is open. Later calls still work, but don't keep it. */
+    /** Returns the connection to the pool if no other lease is open. Later calls still work, but keep no connection. */
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {

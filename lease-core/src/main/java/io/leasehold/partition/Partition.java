@@ -4,8 +4,8 @@ import io.leasehold.internal.partition.work.OwnedPartition;
 import io.leasehold.state.LeaderState;
 
 /**
- * One part of the work, as long as this instance works on it. If it comes back later, that is another object with a higher epoch.
- * Thread-safe.
+ * One part of the work, valid for as long as this instance works on it. If this instance gets the same partition again
+ * later, it receives a new object with a higher epoch. Thread-safe.
  *
  * <p>Not guaranteed: that a side effect begun while {@link #isHeld()} was true ends before another instance begins its work.
  * If the receiver can check a fencing token, send it the {@link #epoch()}.
@@ -30,7 +30,7 @@ public final class Partition {
     /**
      * Whether this instance may work on the partition. Needs no I/O.
      *
-     * @return still true while the work is stopping; false for good once it was false
+     * @return true even while the work is stopping; once false, it stays false
      */
     public boolean isHeld() {
         return owned.isHeld();
@@ -39,13 +39,13 @@ public final class Partition {
     /**
      * Whether the work has to stop, usually because another instance is about to get the partition.
      *
-     * @return true for good once it was true
+     * @return whether the work has to stop; once true, it stays true
      */
     public boolean isEnding() {
         return owned.isEnding();
     }
 
-    /** {@return the checkpoints of this partition} They go with it to the next instance. */
+    /** {@return the checkpoints of this partition} They move with the partition to the next instance. */
     public LeaderState state() {
         return owned.state();
     }

@@ -1,11 +1,11 @@
 package io.leasehold.partition;
 
 /**
- * Why the work on a partition doesn't go on at this instance. Immutable.
+ * Describes why the work on a partition makes no progress on this instance. Immutable.
  *
  * @param partition the partition's number
  * @param kind what is wrong
- * @param description the cause and the remedy, for people
+ * @param description the cause and the remedy, as text for display
  */
 public record PartitionProblem(int partition, Kind kind, String description) {
 
@@ -19,11 +19,14 @@ public record PartitionProblem(int partition, Kind kind, String description) {
         BEGIN_HANGS,
         /** An action of {@link Partitions#forEach} hasn't returned in time. */
         ACTION_HANGS,
-        /** {@link Partitions.Handler#end} has thrown, so the work may go on and the partition can't move. */
+        /** {@link Partitions.Handler#end} has thrown, so the work may still be running and the partition can't move. */
         END_FAILS,
         /** The work hasn't stopped in time, so the partition can't move. */
         END_HANGS,
-        /** The partition's record is missing. The work waits until it is restored or the checkpoints are replaced. */
+        /**
+         * The partition's record is missing. The work waits until the record is restored or the checkpoints are
+         * replaced.
+         */
         CHECKPOINTS_LOST,
         /** The newest assignment is missing. The work waits for a ttl, because another instance may still be doing it. */
         ASSIGNMENT_LOST,

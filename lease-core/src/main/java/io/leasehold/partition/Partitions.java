@@ -23,12 +23,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads work in a number of partitions over all instances. One instance at a time works on each partition, and each instance
- * gets its share. Thread-safe.
+ * Spreads partitioned work over all instances. One instance at a time works on each partition, and each instance gets
+ * its share. Thread-safe.
  *
- * <p>An instance that joins gets its share from the others, as soon as their work on each partition has stopped. If an instance
- * leaves or fails, its partitions go straight to their next owners. A partition whose work can't begin goes to another instance.
- * Nothing else moves.
+ * <p>An instance that joins gets its share from the others, as soon as their work on each partition has stopped. If an
+ * instance leaves or fails, its partitions go straight to their next owners. A partition whose work can't begin goes to
+ * another instance. No other partitions move.
  */
 public final class Partitions implements AutoCloseable {
     /** The state of a member lease can hold an assignment for each partition, and is written whole with each transfer. */
@@ -39,25 +39,26 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * The work. For each partition the calls come in strict pairs, one at a time; those for different partitions come on
-     * several threads at once.
+     * Starts and stops the work on partitions. For each partition, the handler is called in strict pairs, {@code begin}
+     * and then {@code end}, one call at a time. Calls for different partitions run concurrently.
      */
     public interface Handler {
 
         /**
-         * Starts the work on a partition, and returns. After an exception, {@link #end} is called, and this again later, here or
-         * on another instance.
-         * Transactions on the calling thread are fenced, as in {@link Partitions#forEach}.
+         * Starts the work on a partition, and returns. After an exception, {@link #end} is called. This method is then
+         * called again later, on this instance or another. Transactions on the calling thread are fenced, as in
+         * {@link Partitions#forEach}.
          *
          * @param partition the partition
          */
         default void begin(Partition partition) {}
 
         /**
-         * Stops the work on a partition, and returns only when it has stopped. Another instance may begin then. If this throws,
-         * the work is assumed to go on, and this is called again. Its transactions aren't fenced, because it also has to
-         * run after the partition was lost. A commit then throws, as it does after an edit of the partition's record. Catch that
-         * exception, or the partition can't begin here again.
+         * Stops the work on a partition, and returns only when it has stopped. Another instance may begin then. If this
+         * method throws an exception, the work counts as still running, and the method is called again. This method's
+         * transactions aren't fenced, because it also has to run after the partition was lost. A commit of the state
+         * throws an exception if the partition was lost or its record was edited. Catch that exception, or the
+         * partition can't begin here again.
          *
          * @param partition the partition
          */
@@ -78,10 +79,11 @@ public final class Partitions implements AutoCloseable {
      * @param total how many partitions there are
      * @param held how many this instance works on
      * @param share how many this instance should have
-     * @param free how many have no running owner, or one that keeps failing to begin their work
+     * @param free how many have no running owner, or have an owner that keeps failing to begin their work
      * @param moved how many this instance has stopped and transferred to others since the start
      * @param instances the numbers of the partitions that each instance has, by an id that begins with the holder prefix
-     * @param failure why the partitions haven't been shared with the others for a while; null if they are
+     * @param failure why this instance has been unable to rebalance the partitions for a while; null if rebalancing
+     *     works
      */
     public record Status(
             int total,
@@ -101,9 +103,9 @@ public final class Partitions implements AutoCloseable {
      * @param settings the settings of the member leases, which are named {@code <name>-<number>}
      * @param count how many partitions there are, the same on all instances; 1 to 10,000
      * @param weight how many partitions this instance gets in relation to others; usually 1
-     * @param stores makes the stores of a lease with these settings; the settings' name tells which one. It is called anew
-     *     after each start and for each check. Each lease store that it returns is closed after its last use
-     * @param handler the work
+     * @param stores creates the stores of one member lease from its settings, which include its name. It is called
+     *     again after each start and for each check. Each lease store that it returns is closed after its last use
+     * @param handler starts and stops the work on each partition
      */
     public Partitions(
             LeaseSettings settings, int count, int weight, Function<LeaseSettings, Stores> stores, Handler handler) {
@@ -135,7 +137,7 @@ public final class Partitions implements AutoCloseable {
     /**
      * Lets commits of a partition's state be part of the application's transactions, from the next start on.
      *
-     * @param known the transactions of the framework that the application uses
+     * @param known the adapter for the application's transaction framework
      */
     public void joinTransactions(Transactions known) {
         wiring.joinTransactions(known);
@@ -174,17 +176,17 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Keeps the checkpoints in the states of the member leases, from the next start on. Otherwise each partition gets a record of
-     * its own once all instances support that, and older releases can't work on the partitions any more. Has no effect after
-     * that switch.
+     * Keeps the checkpoints in the states of the member leases, from the next start on. Otherwise each partition gets a
+     * record of its own once all instances support that, and older releases can't work on the partitions any more. This
+     * method has no effect once the partitions have their own records.
      */
     public void postponeRecords() {
         wiring.postponeRecords();
     }
 
     /**
-     * Sets how long a call of the handler or an action of {@link #forEach} may take before it is one of the {@link #problems()}.
-     * Each commit of an action restarts its time. The call is not interrupted.
+     * Sets how long a call of the handler or an action of {@link #forEach} may take before {@link #problems()} reports
+     * it. Each commit of an action restarts that action's timer. The call is not interrupted.
      *
      * @param time from 1 ms to 365 days; by default one minute
      * @throws LeaseConfigurationException if the time is out of that range
@@ -209,8 +211,9 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Lists the leases if the store can. Runs {@link LeaderLease#check()} for each lease that an instance has used, and for the one
-     * that a further instance would use. Claims nothing. Makes stores of its own, and closes them.
+     * Checks the member leases. Lists them first if the store supports listing. Runs {@link LeaderLease#check()} for
+     * each lease that an instance has used, and for the one that a further instance would use. Claims nothing. Makes
+     * stores of its own, and closes them.
      *
      * @throws LeaseStoreException if the listing fails, or one of the leases can't be used
      */
@@ -233,10 +236,10 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Runs an action for each partition that this instance works on, one after the other. A partition goes to another instance
-     * only after the action for it has returned. If the action throws for one partition, it still runs for the
-     * others, and then the exception is thrown as it is, also a checked exception or an error. An action that hangs blocks the
-     * others; {@link #forEach(String, Executor, Consumer)} avoids that.
+     * Runs an action for each partition that this instance works on, one after the other. A partition goes to another
+     * instance only after the action for it has returned. If the action throws for one partition, it still runs for the
+     * others. The exception is then rethrown unchanged, even if it is a checked exception or an error. An action that
+     * hangs blocks the others; {@link #forEach(String, Executor, Consumer)} avoids that.
      *
      * <p>A partition is skipped while another thread runs an action of the same name on it. Actions with different names are
      * independent, and can overlap.
@@ -266,11 +269,12 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * Like {@link #forEach(String, Consumer)}, but identifies the action by its lambda expression, which runs once at a time
-     * on a partition. If another thread is running it there, the captured variables decide:
+     * Like {@link #forEach(String, Consumer)}, but identifies the action by its lambda expression. On each partition,
+     * only one thread at a time runs that lambda. If another thread is running it there, the captured variables decide:
      *
      * <ul>
-     *   <li>With the same objects, such as {@code this}, the call repeats the running one, and skips the partition.
+     *   <li>With the same objects, such as {@code this}, the call counts as a duplicate of the running one, and skips
+     *       the partition.
      *   <li>With other values or objects, the call waits for its turn. Objects are compared by identity, even strings.
      *   <li>With the same primitive value, or the same instance of a string or another {@link Comparable}, it waits too.
      *       Up to 32 such calls that begin within a second all run, if each takes less than a second. Otherwise only one keeps
@@ -312,8 +316,8 @@ public final class Partitions implements AutoCloseable {
     }
 
     /**
-     * The partitions whose work doesn't go on at this instance. Costs no I/O. A partition that has moved away because it
-     * can't begin here stays listed until any partition begins here, or for 36 renew intervals.
+     * The partitions whose work makes no progress on this instance. Costs no I/O. A partition that has moved away
+     * because it can't begin here stays listed until any partition begins here, or for 36 renew intervals.
      *
      * @return a snapshot, in the order of the partitions' numbers
      */

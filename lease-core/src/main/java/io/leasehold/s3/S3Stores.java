@@ -10,9 +10,9 @@ import software.amazon.awssdk.services.s3.S3Client;
 /**
  * Creates stores for leases and their states in one S3 bucket, through the application's client. Thread-safe.
  *
- * <p>Before the first write, a probe checks that the server enforces {@code If-Match} and {@code If-None-Match}. A
- * server that doesn't is never sent a lease or a state. The probe can't detect instances that use different replicas of
- * a bucket. They would elect one leader for each replica.
+ * <p>Before the first write, a probe checks that the server enforces {@code If-Match} and {@code If-None-Match}. If the
+ * server doesn't enforce them, no lease or state is written to it. The probe can't detect instances that use different
+ * replicas of a bucket. They would elect one leader for each replica.
  */
 public final class S3Stores {
 

@@ -108,7 +108,7 @@ public abstract class ConditionalStateStore implements StateStore {
     }
 
     /**
-     * Asked when the leader finds its state missing or older. May do I/O.
+     * Called when the leader finds that its state is missing, or older than its last write. May do I/O.
      *
      * @return what has happened to the state's table or collection since the term opened
      * @throws StateStoreException if the store doesn't answer
@@ -119,11 +119,17 @@ public abstract class ConditionalStateStore implements StateStore {
 
     /** What has happened to a state's table or collection. */
     public enum Storage {
-        /** Nothing. The leader writes a missing state again. */
+        /** The table or collection is the same. The leader writes a missing state again. */
         SAME,
-        /** It is another one. The leader doesn't write a missing state again, which would displace that of a backup. */
+        /**
+         * The table or collection was replaced. The leader doesn't write a missing state again, because that write
+         * would displace the state from a backup.
+         */
         REPLACED,
-        /** It is another one, and a restore may yet overwrite the application's data. An operator has to confirm its end. */
+        /**
+         * The table or collection was replaced, and a restore may still overwrite the application's data. An operator
+         * has to confirm that the restore has finished.
+         */
         RESTORING
     }
 
@@ -159,7 +165,7 @@ public abstract class ConditionalStateStore implements StateStore {
          * Whether a transaction on a connection of another data source can include the state. May send a statement.
          *
          * @param connection the connection
-         * @return true if it leads to the same table, and may change it
+         * @return true if the connection reaches the state's table, and is allowed to change it
          * @throws StateStoreException if that is unknown
          */
         default boolean isReachedBy(Connection connection) {
@@ -167,8 +173,9 @@ public abstract class ConditionalStateStore implements StateStore {
         }
 
         /**
-         * Whether there is proof that a connection of the state's own data source doesn't reach the state, as with a database for
-         * each tenant. Its transaction can't include the state then. May send statements.
+         * Whether a connection is known not to reach the state, although it comes from the state's own data source.
+         * This can happen if each tenant has its own database. The transaction of such a connection can't include the
+         * state. May send statements.
          *
          * @param connection the transaction's connection
          * @return false in case of doubt
@@ -179,7 +186,8 @@ public abstract class ConditionalStateStore implements StateStore {
         }
 
         /**
-         * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
+         * Tags a transaction as work of the term, so that a successor can abort it. Call this method before the
+         * transaction takes any lock.
          *
          * @param transaction the transaction's connection
          * @param term the term's first write

@@ -12,13 +12,15 @@ import java.util.Set;
  * hangs, a commit blocks at most until one renew interval after the end of the term.
  *
  * <p><b>In a transaction</b>, a commit is only buffered, and reads by the same thread see it. If the state is in the
- * transaction's database, the two commit together, and the exceptions below roll the transaction back. Otherwise the commit is
- * written after the transaction, so work can be repeated but not lost. If that write keeps failing, the leader steps down. A
- * read-only transaction can't commit. An empty commit joins no transaction; use {@link #fence()} instead.
+ * transaction's database, the two commit together, and the exceptions below roll the transaction back. Otherwise the
+ * commit is written after the transaction, so work can be repeated but not lost. If that write keeps failing, the
+ * leader steps down. A read-only transaction can't change the state. An empty commit joins no transaction; use
+ * {@link #fence()} instead.
  *
- * <p>Only transactions that {@link Transactions} knows count. The starter knows those that Spring synchronizes with the thread.
- * The transaction managers of message brokers don't do that by default. If an outer transaction of another manager is open, the
- * commit waits for that one. A commit that would join a transaction after its end throws an {@link IllegalStateException}.
+ * <p>These rules apply only to transactions that the {@link Transactions} adapter detects. The starter's adapter
+ * detects the transactions that Spring synchronizes with the thread. The transaction managers of message brokers don't
+ * synchronize their transactions by default. If an outer transaction of another manager is open, the commit waits for
+ * that one. A commit that would join a transaction after its end throws an {@link IllegalStateException}.
  *
  * <ul>
  *   <li>{@link io.leasehold.NotHolderException}: this process doesn't lead, or its term is ending because the state was replaced

@@ -1,8 +1,8 @@
 package io.leasehold.state;
 
 /**
- * A successor has opened the state, or the state was changed externally. The writer's term is over. The writer can't know
- * whether the successor has seen the refused commit. That commit never overwrites one of the successor.
+ * A successor has opened the state, or the state was changed externally. The writer's term is over. The writer can't
+ * know whether the successor has seen the refused commit. That commit never overwrites a commit of the successor.
  */
 public class StateFenceException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -17,7 +17,7 @@ public class StateFenceException extends RuntimeException {
     private final boolean foreignChange;
 
     /**
-     * A refusal, because a successor has opened the state.
+     * Creates the exception for a state that a successor has opened.
      *
      * @param location the state's path or address
      * @param ownEpoch the epoch of the writer that was refused
@@ -32,7 +32,7 @@ public class StateFenceException extends RuntimeException {
     }
 
     /**
-     * A refusal, because the state was changed externally, for example by hand.
+     * Creates the exception for a state that was changed externally, for example by hand.
      *
      * @param location the state's path or address
      * @param epoch the epoch of the writer that was refused

@@ -7,7 +7,7 @@ import java.util.Map;
  * The whole state of a lease, as one write left it. Immutable.
  *
  * @param leaseId the id of the lease that the state belongs to
- * @param holder who opened the epoch
+ * @param holder the id of the holder that opened the epoch
  * @param epoch the highest epoch that was opened
  * @param sequence rises with every attempt to write, so that no two writes are alike
  * @param entries the state
@@ -15,10 +15,10 @@ import java.util.Map;
 public record StateRecord(String leaseId, String holder, long epoch, long sequence, Map<String, String> entries) {
 
     /**
-     * A state.
+     * Creates a record.
      *
      * @param leaseId the id of the lease that the state belongs to
-     * @param holder who opened the epoch
+     * @param holder the id of the holder that opened the epoch
      * @param epoch the highest epoch that was opened
      * @param sequence rises with every attempt to write
      * @param entries the state; copied
@@ -33,10 +33,10 @@ public record StateRecord(String leaseId, String holder, long epoch, long sequen
     }
 
     /**
-     * Whether both were written in one term of one holder.
+     * Whether both records were written in one term of one holder.
      *
      * @param other the record to compare with
-     * @return true where epoch and holder are equal
+     * @return true if the epochs and the holders are equal
      */
     public boolean sameTerm(StateRecord other) {
         return epoch == other.epoch && holder.equals(other.holder);

@@ -8,7 +8,10 @@ import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** The state opened for one epoch. Writes and verifications come from one thread at a time, everything else from any. */
+/**
+ * The state opened for one epoch. Only one thread at a time writes or verifies the state. Any thread may call the other
+ * methods.
+ */
 public interface StateSession {
 
     /**
@@ -62,7 +65,7 @@ public interface StateSession {
      * Whether a transaction on a connection of another data source can include the state. May send a statement.
      *
      * @param connection the connection
-     * @return true if it leads to the same table, and may change it
+     * @return true if the connection reaches the state's table, and is allowed to change it
      * @throws StateStoreException if that is unknown
      */
     default boolean isReachedBy(Connection connection) {
@@ -70,8 +73,9 @@ public interface StateSession {
     }
 
     /**
-     * Whether there is proof that a connection of the state's own data source doesn't reach the state, as with a database for
-     * each tenant. Its transaction can't include the state then. May send statements.
+     * Whether a connection is known not to reach the state, although it comes from the state's own data source. This
+     * can happen if each tenant has its own database. The transaction of such a connection can't include the state. May
+     * send statements.
      *
      * @param connection the transaction's connection
      * @return false in case of doubt
@@ -82,7 +86,8 @@ public interface StateSession {
     }
 
     /**
-     * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
+     * Tags a transaction as work of the term, so that a successor can abort it. Call this method before the transaction
+     * takes any lock.
      *
      * @param transaction the transaction's connection
      * @throws StateStoreException if the transaction could not be tagged

@@ -67,8 +67,8 @@ public interface StateStore {
     }
 
     /**
-     * Whether transactions of the application can include the state. If such a database loses its last transactions, the state
-     * goes back together with their work, so a new leader accepts the older state.
+     * Whether transactions of the application can include the state. If such a database loses its last transactions,
+     * the state is rolled back together with their work, so a new leader accepts the older state.
      *
      * @return by default, whether there is a {@link #transactionalDataSource()}
      */
@@ -89,7 +89,7 @@ public interface StateStore {
     /**
      * The SQL database whose transactions can include the state.
      *
-     * @return the source of its connections; null if the state is in none
+     * @return the source of its connections; null if the state isn't in a SQL database
      */
     default @Nullable DataSource transactionalDataSource() {
         return null;
@@ -99,7 +99,7 @@ public interface StateStore {
      * Whether a transaction on a connection of another data source can include the state. May send a statement.
      *
      * @param connection the connection
-     * @return true if it leads to the same table, and may change it
+     * @return true if the connection reaches the state's table, and is allowed to change it
      * @throws StateStoreException if that is unknown
      */
     default boolean isReachedBy(Connection connection) {
@@ -108,7 +108,7 @@ public interface StateStore {
 
     /**
      * A separate state for one partition, in the same place as this state. A commit to it costs the same however many
-     * partitions there are. Asked only of the state of the first member lease, {@code <name>-0}. Does no I/O.
+     * partitions there are. Called only on the state store of the first member lease, {@code <name>-0}. Does no I/O.
      *
      * <p>The partition's state must survive the deletion of this one. A store that wraps another should forward this method.
      *

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state could not be read, or the outcome of a commit is not known: it may or may not be part of the state that a
- * successor reads. The next commit that succeeds settles it.
+ * successor reads. The next commit that succeeds settles the outcome.
  *
  * <p>The message names the file or address. It never contains keys or values.
  */
@@ -12,7 +12,7 @@ public class StateStoreException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * A failure without a cause.
+     * Creates an exception without a cause.
      *
      * @param message what was tried, where, and what was found
      */
@@ -21,7 +21,7 @@ public class StateStoreException extends RuntimeException {
     }
 
     /**
-     * A failure with a cause.
+     * Creates an exception with a cause.
      *
      * @param message what was tried, where, and what was found
      * @param cause the underlying failure

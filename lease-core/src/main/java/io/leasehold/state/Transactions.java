@@ -51,7 +51,7 @@ public interface Transactions {
      * state.
      *
      * @param state the state
-     * @param work done before this returns
+     * @param work the work, which finishes before this method returns
      */
     default void fenceAll(TermState state, Runnable work) {
         work.run();
@@ -68,7 +68,7 @@ public interface Transactions {
          * Whether a transaction on a connection of another data source can include the state. May send a statement.
          *
          * @param connection the connection
-         * @return true if it leads to the same table, and may change it
+         * @return true if the connection reaches the state's table, and is allowed to change it
          * @throws StateStoreException if that is unknown
          */
         default boolean isReachedBy(Connection connection) {
@@ -76,8 +76,9 @@ public interface Transactions {
         }
 
         /**
-         * Whether there is proof that a connection of the state's own data source doesn't reach the state, as with a database for
-         * each tenant. Its transaction can't include the state then. May send statements.
+         * Whether a connection is known not to reach the state, although it comes from the state's own data source.
+         * This can happen if each tenant has its own database. The transaction of such a connection can't include the
+         * state. May send statements.
          *
          * @param connection the transaction's connection
          * @return false in case of doubt
@@ -88,7 +89,8 @@ public interface Transactions {
         }
 
         /**
-         * Tags a transaction as work of the term, so that a successor can abort it. To be called before it takes any lock.
+         * Tags a transaction as work of the term, so that a successor can abort it. Call this method before the
+         * transaction takes any lock.
          *
          * @param transaction the transaction's connection
          * @throws StateStoreException if the transaction could not be tagged
@@ -113,8 +115,9 @@ public interface Transactions {
          * @param removals the keys to remove
          * @return the callback for the transaction's outcome; call it on the same thread
          * @throws io.leasehold.NotHolderException when the term is over; the transaction has to be rolled back
-         * @throws StateFenceException when a successor has opened the state; likewise
-         * @throws StateStoreException when the state could not be locked or written; likewise
+         * @throws StateFenceException when a successor has opened the state; the transaction has to be rolled back
+         * @throws StateStoreException when the state could not be locked or written; the transaction has to be rolled
+         *     back
          */
         Ending join(Connection transaction, Map<String, String> entries, Set<String> removals);
 
@@ -137,13 +140,14 @@ public interface Transactions {
         void commitAlone(Map<String, String> entries, Set<String> removals);
 
         /**
-         * Checks, without I/O, that a commit would be accepted now. To be called just before a transaction commits that can't
-         * include the state. This is no fence: the process may freeze after the check.
+         * Checks, without I/O, that a commit would be accepted now. If a transaction can't include the state, call this
+         * method just before that transaction commits. The check doesn't fence the transaction: the process may freeze
+         * after the check.
          *
          * @param entries what to set
          * @param removals the keys to remove
          * @throws io.leasehold.NotHolderException if the term is over; the transaction has to be rolled back
-         * @throws StateStoreException if the state would be too large; likewise
+         * @throws StateStoreException if the state would be too large; the transaction has to be rolled back
          */
         default void checkCommit(Map<String, String> entries, Set<String> removals) {}
 

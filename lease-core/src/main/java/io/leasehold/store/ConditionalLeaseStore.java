@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
  * and conditionally writes the record. This class decides what a refused or unanswered write means:
  *
  * <p>A refused renewal may find the leader's own record, from an earlier write whose outcome was unknown. It may also
- * find that the record was deleted. In both cases it is retried against what it found. A claim is never retried against
- * a changed record. After an unanswered write, the record is read back. Each write names the sequence that it replaces,
- * so a late write changes nothing.
+ * find that the record was deleted. In both cases the renewal is retried, on condition that the lease hasn't changed
+ * again. A claim is never retried against a changed record. After an unanswered write, the record is read back. Each
+ * write names the sequence that it replaces, so a late write changes nothing.
  *
  * <p>The lease's id is its address, so there is nothing to initialize.
  */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the term's number (the fencing token), starting at 1
  * @param sequence 0 in the claim. It rises with every later attempt to write, so that no two writes are equal
  * @param ttl how long the lease stays valid after its last change. Each standby measures this on its own clock
- * @param expiresAt the holder's wall-clock time of the write, plus the ttl. It is used for display and at a cold start
+ * @param expiresAt the holder's wall-clock time of the write, plus the ttl. It is used for display and by a starting
+ *     process to detect an expired lease
  * @param released whether the holder has released the lease after its work stopped
  * @param state the newest version of the state that the holder knew. No later term begins with an older state, except
  *     in a database, which loses the work together with the state

@@ -74,8 +74,8 @@ public interface LeaseStore extends AutoCloseable {
     }
 
     /**
-     * Lists the member leases that exist beside this one, which is the first, {@code <name>-0}. An instance that starts finds
-     * the others with it, even if the leases with lower numbers were deleted.
+     * Lists the member leases that exist beside this one, which is the first, {@code <name>-0}. A starting instance
+     * uses this method to find the other instances, even if the leases with lower numbers were deleted.
      *
      * @return the highest {@code n} for which the lease {@code <name>-<n>} has been claimed, or 0; by default empty, which
      *     means that the store can't list its leases
@@ -132,7 +132,7 @@ public interface LeaseStore extends AutoCloseable {
      *
      * @param expected the snapshot that preceded the claim
      * @param own a record of the leader's term
-     * @return the result, also of a read that failed; by default empty, which makes the leader call {@code replace}
+     * @return the result of the read, even if it failed; by default empty, which makes the leader call {@code replace}
      * @throws LeaseStoreException when nothing may be written, because this is not the lease that was claimed
      */
     default Optional<PreparedWrite> prepare(LeaseSnapshot expected, LeaseRecord own) throws LeaseStoreException {

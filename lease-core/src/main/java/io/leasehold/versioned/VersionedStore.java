@@ -39,7 +39,7 @@ public interface VersionedStore {
      * @param key the key
      * @param bytes the new value
      * @param expectedVersion the version that the key must have; null if the key must not exist
-     * @return the new version; null after a conflict, which includes an expected version of a missing key
+     * @return the new version; null after a conflict. A missing key is a conflict too if a version was expected
      * @throws Exception if it is unknown whether the value was written
      */
     @Nullable

@@ -5,14 +5,17 @@ import java.time.Instant;
 /**
  * The result of {@link LeaderLifecycle#runJob}. It doesn't say whether a run succeeds; {@link JobStatus} does. Immutable.
  *
- * @param outcome what the request has caused
+ * @param outcome the outcome of the request
  * @param time the {@link ScheduledTime} of the new run, or the time of the request if there is no new run
  */
 public record JobRun(Outcome outcome, Instant time) {
 
-    /** What a request has caused. */
+    /** The outcome of a request to run a job. */
     public enum Outcome {
-        /** The job's scheduler has the run, and begins it on its next free thread unless the term ends first. */
+        /**
+         * The run was submitted to the job's scheduler, which starts it on its next free thread unless the term ends
+         * first.
+         */
         STARTED,
         /** The job is running, and nothing was queued. */
         ALREADY_RUNNING,

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param schedule the cron expression or the interval, as text for display
  * @param lastRun the scheduled time of the last run, which an earlier leader may have made; null if none is known
  * @param lastRunFailed whether that run has thrown an exception or was rolled back
- * @param nextRun when the scheduler calls the job next; null if it doesn't
+ * @param nextRun when the scheduler calls the job next; null if no call is scheduled
  * @param running whether the job is running now
- * @param overdue for how long a run has been due without completing; zero in a pause, and while a run is
- *     within its interval. A run
- *     may take {@link LeaderOnly#stuckAfter()} longer. Without that limit, a run with a fixed delay may take an hour
- *     longer, or twice as long as the longest recent run on this instance if that is more
+ * @param overdue for how long a run has been due without completing; zero while the job is paused, and while a run is
+ *     within its interval. A run may exceed its interval by {@link LeaderOnly#stuckAfter()} before it counts as
+ *     overdue. Without that limit, a run with a fixed delay may exceed its interval by an hour, or by twice the longest
+ *     recent run on this instance if that is more
  * @param successes the runs that haven't failed
  * @param failures the runs that have thrown an exception or were rolled back
  * @param missed how often the leader has found a scheduled time without a completed run, and hasn't caught it up

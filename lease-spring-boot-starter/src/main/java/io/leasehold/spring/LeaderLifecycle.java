@@ -27,12 +27,12 @@ import org.springframework.core.Ordered;
  * context closes or stops, it stops the listeners, waits for their work, and then releases the lease. A context that
  * restarts joins the election again. Thread-safe.
  *
- * <p>It begins to stop when the context begins to close. Its phase makes the context wait for it before clients and
- * connection factories are closed. {@code spring.lifecycle.timeout-per-shutdown-phase} limits that wait. The lease is
- * renewed for as long as the context waits. If the work takes longer, the lease isn't released, and another process
+ * <p>This bean begins to stop when the context begins to close. Its phase makes the context wait for it before clients
+ * and connection factories are closed. {@code spring.lifecycle.timeout-per-shutdown-phase} limits that wait. The lease
+ * is renewed for as long as the context waits. If the work takes longer, the lease isn't released, and another process
  * takes over after the ttl.
  *
- * <p>It needs the auto-configured bean {@code leaseFollowers}, which finds the containers that follow the lease.
+ * <p>This bean needs the auto-configured bean {@code leaseFollowers}, which finds the containers that follow the lease.
  */
 public final class LeaderLifecycle
         implements SmartLifecycle, LeaseListener, ApplicationListener<ApplicationContextEvent>, Ordered {
@@ -110,7 +110,7 @@ public final class LeaderLifecycle
      * Whether this instance leads although a listener container or a stream has used up its attempts. That work is
      * still retried, and the other work goes on.
      *
-     * @return true while such work doesn't run, and all other containers and streams do
+     * @return true while that container or stream keeps failing, and all others are running
      */
     public boolean isDegraded() {
         return managed.group().isDegraded();
@@ -126,10 +126,10 @@ public final class LeaderLifecycle
     }
 
     /**
-     * Runs a job on its scheduler, even if it is paused, and doesn't wait for it. If its last scheduled time hasn't
-     * completed, the run is for that time, and completes it. Earlier times can't be made up for afterwards. If its last
-     * run has failed but committed, as after a checked exception, that run is repeated. Otherwise it is an extra run for the
-     * current time.
+     * Runs a job on its scheduler, even if it is paused, and doesn't wait for it. If the job's last scheduled time has
+     * no completed run, the new run counts as the run for that time. Runs for earlier times can't be caught up
+     * afterwards. If the job's last run has failed but committed, as after a checked exception, that run is repeated.
+     * Otherwise the new run is an extra run for the current time.
      *
      * @param name see {@link JobStatus#name()}
      * @return whether a run follows, and for which time
@@ -141,8 +141,9 @@ public final class LeaderLifecycle
     }
 
     /**
-     * Does what {@link #runJob(String)} would have done at the given time. It is safe to repeat, because a request whose
-     * run has completed causes no other. The next leader knows that only if the job has a stored record.
+     * Does what {@link #runJob(String)} would have done at the given time. It is safe to repeat, because the same
+     * request starts no further run once its run has completed. The next leader knows about the completed run only if
+     * the job has a stored record.
      *
      * @param name see {@link JobStatus#name()}
      * @param time the current time, or a past scheduled time
@@ -174,7 +175,7 @@ public final class LeaderLifecycle
      * Ends a pause, and doesn't wait for the work to start. It is safe to repeat, and throws as {@link #pause} does.
      *
      * @param name the name that was paused; {@link #ALL_WORK} doesn't end the pauses of single names
-     * @return false if the work stays paused because all work is
+     * @return false if the work stays paused because {@link #ALL_WORK} is still paused
      */
     public boolean resume(String name) {
         return managed.operations().resume(name);
@@ -209,7 +210,7 @@ public final class LeaderLifecycle
         managed.start();
     }
 
-    /** Closes the lease and waits for that. */
+    /** Closes the lease and waits until it is closed. */
     @Override
     public void stop() {
         managed.closeAsync().join();

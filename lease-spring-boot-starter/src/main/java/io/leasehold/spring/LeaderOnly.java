@@ -14,13 +14,15 @@ import java.lang.annotation.Target;
  *       {@code @PulsarListener} or {@code @SqsListener}: the listener's container runs on the leader only. The listener
  *       needs an id.
  *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a
- *       function of Spring Cloud Stream: the source of its messages runs on the leader only. If it can't be found, the
- *       start fails. The starter only warns if another container that follows a lease may be the source.
- *   <li>On a {@link LeaderStream} bean or a {@code PubSubListenerContainer} bean: it names the bean's lease.
+ *       function of Spring Cloud Stream: the source of its messages runs on the leader only. If the starter can't find
+ *       that source, the application fails to start. If another container that follows a lease may be the source, the
+ *       starter logs a warning instead.
+ *   <li>On a {@link LeaderStream} bean or a {@code PubSubListenerContainer} bean: the annotation names the bean's
+ *       lease.
  *   <li>On any other method, such as one with {@code @Scheduled} or {@code @RedisListener}: calls are skipped on a
  *       standby. A leader that steps down begins no scheduled run, and admits other calls only while its work is
- *       running. A call within a leader's message, another annotated method, or an event or action of a partition is
- *       never skipped: without the lease, it throws {@link io.leasehold.NotHolderException}.
+ *       running. A call is never skipped if it comes from a leader's message handler, another annotated method, or an
+ *       event or action of a partition. Without the lease, such a call throws {@link io.leasehold.NotHolderException}.
  *   <li>On a class: it applies to the methods that receive messages, to the {@code @Scheduled} methods, and to a
  *       listener annotation on the class. Other methods are not affected.
  * </ul>
@@ -29,12 +31,13 @@ import java.lang.annotation.Target;
  * they are finished before the term ends. Long work should check {@link io.leasehold.Lease#isSurrendering()}, and
  * commit through {@link io.leasehold.state.LeaderState} or pass on the epoch.
  *
- * <p>If the lease has a state, a cron time that has completed is recorded there, and doesn't run again on another
- * instance. A fixed rate or delay of at least 30 seconds is recorded too, and continues on the next leader.
+ * <p>If the lease has a state, each completed run of a cron job is recorded there, so no other instance runs the job
+ * for the same scheduled time. Runs with a fixed rate or delay of at least 30 seconds are recorded too, and the next
+ * leader continues their schedule.
  *
- * <p>A method whose calls are skipped returns nothing, or an {@link java.util.Optional}, which is then empty. As with
- * every advice of Spring, only calls from outside the bean are skipped. A method that Spring can't intercept is refused
- * at the start.
+ * <p>A method whose calls can be skipped must return {@code void} or an {@link java.util.Optional}, which is empty for
+ * a skipped call. As with every advice of Spring, only calls from outside the bean are skipped. A method that Spring
+ * can't intercept is rejected at startup.
  *
  * <p>The lease is checked for each attempt of {@code @Retryable}, and after {@code @Async} or {@code @ConcurrencyLimit}
  * has delayed a call. If other advice repeats or delays a call past the end of the term, the call throws
@@ -54,30 +57,30 @@ public @interface LeaderOnly {
 
     /**
      * How late a missed run of a {@code @Scheduled} method may be, such as {@code 6h} or {@code ${report.catch-up}}. A
-     * new leader runs the job once if its last scheduled time has no completed run, and is at most that long ago. A run
-     * is completed if its transaction has committed, or, without one, if it has returned. So a job that stops early has
-     * to throw. During a hand-over or a shutdown, any exception rolls its transaction back. An interval continues from
-     * the last completed run of any instance.
+     * new leader runs the job once if its last scheduled time has no completed run, and the new run would be no later
+     * than this limit allows. A run is completed if its transaction has committed. Without a transaction, it is
+     * completed if the method has returned. So a job that stops early has to throw. During a hand-over or a shutdown,
+     * any exception rolls its transaction back. An interval continues from the last completed run of any instance.
      *
-     * <p>If the state's store fails a run, or its transaction can't begin, the leader retries it within this time, with
-     * a back-off. It doesn't retry other failures.
+     * <p>If a run fails because of the state store, or its transaction can't begin, the leader retries the run within
+     * this time, with a back-off. It doesn't retry other failures.
      *
      * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can
-     * be repeated. {@link ScheduledTime} tells the job its time.
+     * be repeated. {@link ScheduledTime} gives the job its scheduled time.
      *
      * @return from {@code 1s} to {@code 366d}; empty if missed runs are skipped
      */
     String catchUp() default "";
 
     /**
-     * Whether runs of a {@code @Scheduled} method may overlap on the leader. By default, it runs once at a time: a
-     * scheduled call that finds it running is skipped, or follows it with {@link #catchUp()}. Any other call waits, and
-     * throws {@link io.leasehold.NotHolderException} if the term ends first. A caller that may hold a database connection
-     * waits for only a second, and is then skipped. If it is part of other work of the leader, it waits for up to 45 seconds,
-     * and then throws {@link IllegalStateException}. Such callers may take a third of the pool. Methods without
-     * {@code @Scheduled} always run concurrently.
+     * Whether runs of a {@code @Scheduled} method may overlap on the leader. By default, they don't: a scheduled call
+     * is skipped while the method is running. With {@link #catchUp()}, that call runs afterwards instead. Any other
+     * call waits, and throws {@link io.leasehold.NotHolderException} if the term ends first. A caller that may hold a
+     * database connection waits for only a second, and is then skipped. If that caller is part of the leader's other
+     * work, it waits for up to 45 seconds, and then throws {@link IllegalStateException}. These waiting callers may
+     * hold at most a third of the connection pool. Methods without {@code @Scheduled} always run concurrently.
      *
-     * @return true if the method is safe to run concurrently, which it isn't if it continues from a checkpoint
+     * @return true if the method is safe to run concurrently. A method that continues from a checkpoint isn't safe
      */
     boolean allowOverlap() default false;
 

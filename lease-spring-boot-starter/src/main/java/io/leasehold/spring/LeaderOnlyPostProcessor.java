@@ -27,7 +27,7 @@ import org.springframework.core.Ordered;
  *
  * <p>The advice runs before advice that begins something for the call, such as a transaction. It runs inside
  * {@code @Async}, {@code @Retryable} and {@code @ConcurrencyLimit}, so that it checks the lease where and when the work
- * is done. Any other advice may delay or repeat the call too, so a second check follows the last one.
+ * is done. Any other advice may delay or repeat the call too, so a second check follows the last advice.
  */
 public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor
         implements SmartInitializingSingleton, LeaderOnlyMarker, WorkNotifier {
@@ -90,7 +90,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
      * lease, or a call of an annotated method. Earlier listeners stay registered. To be called once all singletons
      * exist.
      *
-     * @param listener called with the term, on the thread of the work and before it
+     * @param listener called with the term, on the work's thread, before the work begins
      * @deprecated This hook was meant for the starter. Put your own advice on the methods or listeners instead.
      */
     @Deprecated

@@ -56,8 +56,8 @@ public interface LeaderStream {
         Optional<String> position();
 
         /**
-         * Closes a connection when this reading ends, which has to make a blocked {@link #read} return. Each connection
-         * is closed on a thread of its own. If {@code read} still blocks, its thread is interrupted.
+         * Closes a connection when this reading ends. Closing the connection must make a blocked {@link #read} return.
+         * Each connection is closed on a thread of its own. If {@code read} still blocks, its thread is interrupted.
          *
          * @param <C> the connection's type
          * @param connection the socket, call, cursor or client
@@ -68,8 +68,8 @@ public interface LeaderStream {
 
         /**
          * Runs the work on this thread, in a new transaction if the application has a transaction manager, and commits
-         * the position with it or after it. For a batch, pass the position of its last event. The work is never
-         * interrupted.
+         * the position in that transaction or afterwards. For a batch, pass the position of its last event. The work is
+         * never interrupted.
          *
          * <p>An exception is rethrown and ends this reading, even if the caller catches it. The next reading begins at
          * the last committed position, so the event isn't skipped.
@@ -92,7 +92,7 @@ public interface LeaderStream {
          * {@link Error}, for a failure of the lease or its state, or once the term is ending. Those failures end this
          * reading.
          *
-         * <p>The default implementation is for test doubles. It knows no transactions, and handles the events one by
+         * <p>The default implementation is for test doubles. It uses no transactions, and handles the events one by
          * one.
          *
          * @param <E> the type of the events

@@ -81,7 +81,10 @@ public class ListenerContainer {
         // SmartLifecycle has no setter for its auto-startup.
     }
 
-    /** {@return whether the context would start the container despite {@link #holdBack()}} If so, the start fails. */
+    /**
+     * {@return whether the context would start the container despite {@link #holdBack()}} If so, the application fails
+     * to start.
+     */
     protected boolean startsByItself() {
         return lifecycle.isAutoStartup();
     }
@@ -93,8 +96,8 @@ public class ListenerContainer {
 
     /**
      * Why the container no longer consumes, although the application didn't stop it. The leader polls this method.
-     * After a failure it stops the container if that still runs, and starts it again. After repeated failures it offers
-     * the lease to other instances.
+     * After a failure it stops the container if it is still running, and starts it again. After repeated failures it
+     * offers the lease to other instances.
      *
      * @return the cause, without message contents; null if the container works, recovers by itself, was stopped on
      *     purpose, or was started again since the failure
@@ -106,7 +109,7 @@ public class ListenerContainer {
     /**
      * Whether a running container has lost its source, and is trying to reach it again by itself. The leader polls this
      * method. If it stays true for a ttl, the container counts as failed, and the leader offers the lease to other
-     * instances. The container isn't stopped for that.
+     * instances. The container isn't stopped in that case.
      *
      * <p>If the container calls {@link #enter()}, and has been disconnected for half a ttl, the release of the lease
      * waits for its running messages, but not for the end of its stop.

@@ -4,8 +4,8 @@ import java.util.stream.Stream;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * The listener containers of one messaging technology. Every bean of this type is asked, so an application adds a technology
- * by defining one:
+ * The listener containers of one messaging technology. The starter calls every bean of this type. To add a technology,
+ * define such a bean:
  *
  * <pre>{@code
  * @Bean
@@ -14,8 +14,9 @@ import org.springframework.context.SmartLifecycle;
  * }
  * }</pre>
  *
- * <p>{@code lease.listeners} can then name the container. So can {@code @LeaderOnly} beside a listener annotation of that
- * technology, if the annotation has an attribute {@code id} and is annotated with Spring's {@code @MessageMapping}.
+ * <p>{@code lease.listeners} can then name the container. You can also put {@code @LeaderOnly} beside a listener
+ * annotation of that technology, if the listener annotation has an attribute {@code id} and is annotated with Spring's
+ * {@code @MessageMapping}.
  */
 @FunctionalInterface
 public interface ListenerSource {

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Tells a {@link LeaderOnly} job which time it runs for. A run that is late or repeated gets the same time.
- * Thread-safe.
+ * Gives a {@link LeaderOnly} job the scheduled time of its current run. A run that is late or repeated gets the same
+ * time. Thread-safe.
  */
 public final class ScheduledTime {
     private ScheduledTime() {}

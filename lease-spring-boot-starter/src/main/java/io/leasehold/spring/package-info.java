@@ -2,8 +2,8 @@
  * Leader election in a Spring application.
  *
  * <p>Methods and listener containers run on every instance, unless {@code @LeaderOnly} marks them or
- * {@code lease.listeners} names the container. The exception is a {@code PubSubListenerContainer}, which follows a
- * single lease without either.
+ * {@code lease.listeners} names the container. The exception is a {@code PubSubListenerContainer}, which needs neither
+ * if the application has only one lease.
  *
  * <p>Work that hangs, or whose process is frozen, can outlive its term. The manual's page
  * {@code lease-core/docs/guarantees.md} says what is guaranteed, and what is not.

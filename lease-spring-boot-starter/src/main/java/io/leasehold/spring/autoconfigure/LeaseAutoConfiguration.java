@@ -37,15 +37,16 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
 /**
- * The leases of the application: one from the properties {@code lease.*}, or those that {@code lease.leases} names. Each has a
- * {@link LeaseStore}, a {@link StateStore}, a {@link LeaderLease}, a {@link LeaderState} and a {@link LeaderLifecycle}. A bean
- * of the application takes the place of any of them. With several leases all are qualified by the lease's name.
+ * Configures the application's leases: one from the properties {@code lease.*}, or those that {@code lease.leases}
+ * names. Each has a {@link LeaseStore}, a {@link StateStore}, a {@link LeaderLease}, a {@link LeaderState} and a
+ * {@link LeaderLifecycle}. The application can replace any of these beans with its own. With several leases, each bean
+ * has its lease's name as a qualifier.
  *
- * <p>If the application brings its own {@link LeaseStore}, there is a state only if it brings a {@link StateStore} too, or
- * sets a store or a path for it.
+ * <p>If the application defines its own {@link LeaseStore}, the lease has no state by default. To add one, define a
+ * {@link StateStore} too, or set a store or a path for the state.
  *
- * <p>Comes after Spring Integration's auto-configuration, so that the endpoints of annotated methods exist when the leases look
- * for them.
+ * <p>This class runs after Spring Integration's auto-configuration, so that the endpoints of annotated methods exist
+ * when the starter assigns them to leases.
  */
 @AutoConfiguration(
         afterName = {

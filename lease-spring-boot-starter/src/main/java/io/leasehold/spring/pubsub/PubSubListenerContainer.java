@@ -36,8 +36,9 @@ import org.springframework.util.function.ThrowingFunction;
  * <p><b>The handler's result is ignored.</b> A reference to a reactive method, such as a repository's {@code save}, acknowledges every
  * message and stores none. Block on the result, as in {@code order -> repository.save(order).block()}.
  *
- * <p>While the handler fails for different messages and succeeds for none, the container delays its nacks. If that lasts for a ttl
- * and at least five messages have failed, it counts as failed, and the leader offers the lease to the other instances.
+ * <p>While the handler fails for different messages and succeeds for none, the container delays its nacks. If that
+ * lasts for a ttl and at least five messages have failed, the container counts as failed, and the leader offers the
+ * lease to the other instances.
  *
  * <p>The container doesn't guarantee order or a single delivery: Google's client delivers messages on several threads, and Pub/Sub
  * can deliver a message again. Thread-safe.
@@ -198,8 +199,9 @@ public final class PubSubListenerContainer implements SmartLifecycle, BeanNameAw
      * them is split until each bad message is alone. After any other failure, and during a stop, messages are retried one by one.
      * With a dead-letter topic, a slow call or a fifth or later delivery attempt can also prevent a split.
      *
-     * <p><b>Name only types that an outage never throws.</b> Splitting saves calls if few messages are bad, but a good message can reach
-     * the handler more often. A failed message returns sooner, so give the subscription a retry policy.
+     * <p><b>Name only types that an outage never throws.</b> Splitting saves calls if few messages are bad, but a good
+     * message can reach the handler more often. A failed message is redelivered sooner, so give the subscription a
+     * retry policy.
      *
      * @param types a failure matches if it or one of its causes is an instance of one of these; a further call adds types
      * @return this container

@@ -33,8 +33,9 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * An in-memory lease that a test can grant to the application and revoke. Initially, a simulated other instance holds
  * the lease. Thread-safe.
  *
- * <p>A term outlasts a breakpoint. It expires only after {@link #freeze()}, and in real time, so such a test needs a
- * short ttl. {@link LeaseTest} sets one. Methods that wait time out after 30 seconds in which the test's thread ran.
+ * <p>A breakpoint doesn't end a term. A term expires only after {@link #freeze()}, and in real time, so such a test
+ * needs a short ttl. {@link LeaseTest} sets one. Methods that wait time out after 30 seconds, not counting time at a
+ * breakpoint.
  */
 public final class TestLease {
     /**
@@ -101,9 +102,9 @@ public final class TestLease {
     }
 
     /**
-     * Keeps the scheduler from running this lease's {@code @LeaderOnly} jobs, for the rest of the test. Their times are
-     * skipped, also with {@code catchUp}. Call this method before {@link #grant()}, because it doesn't stop a run that
-     * has begun. Other {@code @Scheduled} methods still run.
+     * Keeps the scheduler from running this lease's {@code @LeaderOnly} jobs, for the rest of the test. Their scheduled
+     * runs are skipped, even with {@code catchUp}. Call this method before {@link #grant()}, because it doesn't stop a
+     * run that has begun. Other {@code @Scheduled} methods still run.
      */
     public void holdSchedules() {
         jobs().setHeldBack(true);
