@@ -22,9 +22,9 @@ import java.util.function.Supplier;
  * <p>The status is DOWN if the state can't be opened, or if listeners haven't stopped in time. A leader is also DOWN if
  * its last commit failed, or if a listener has stopped and won't be retried.
  *
- * <p>The status is UNKNOWN if a standby can't read the lease, if a call to the store has been blocked for a ttl, or if
- * this instance isn't in the election. A leader that retries a listener or a stream is
- * also UNKNOWN, because a restart by a probe would only interrupt its other work.
+ * <p>The status is UNKNOWN if a standby can't read or claim the lease, if a call to the store has been blocked for a
+ * ttl, or if this instance isn't in the election. A leader that retries a listener or a stream is also UNKNOWN, because
+ * a restart by a probe would only interrupt its other work.
  */
 final class LeaseHealth implements Supplier<HealthReport> {
     private final LeaderLease lease;

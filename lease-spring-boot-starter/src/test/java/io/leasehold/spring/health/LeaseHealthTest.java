@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.file.FileStores;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.support.Application;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.state.StateHead;
@@ -21,13 +23,16 @@ import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
@@ -122,6 +127,33 @@ class LeaseHealthTest {
             clock.advanceUntil(() -> health(holder).getStatus().equals(Status.UNKNOWN));
             await().until(() -> !container.isRunning());
             await().until(() -> holder.events().published().size() == 2);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aFullDiskEndsTheTermButLeavesTheApplicationUpAndAbleToLeadAgain() throws Exception {
+        try (Application application = new Application(store, "management.health.ping.enabled=true")) {
+            LeaderLease lease = application.lease();
+            HealthIndicator component = application.context().getBean("leaseHealthIndicator", HealthIndicator.class);
+            await().until(lease::isHeld);
+
+            store.full = true;
+            application
+                    .clock()
+                    .advanceUntil(
+                            Duration.ofMinutes(10),
+                            () -> store.refusedEpoch == 2 && !lease.status().reachable());
+            Health health = Objects.requireNonNull(component.health());
+            assertThat(health.getStatus()).isEqualTo(Status.UNKNOWN);
+            assertThat(health.getDetails())
+                    .containsEntry("role", "standby")
+                    .containsEntry("reason", "No space left on device");
+            assertThat(application.bean(HealthEndpoint.class).health().getStatus())
+                    .isEqualTo(Status.UP);
+
+            store.full = false;
+            application.clock().advanceUntilHeld(lease);
         }
     }
 
@@ -228,10 +260,12 @@ class LeaseHealthTest {
                 .health());
     }
 
-    /** A lease whose directory can stop answering. */
+    /** A lease whose directory can stop answering, or fill up. */
     private static final class UnreliableStore implements LeaseStore {
         private final LeaseStore answering;
         private volatile boolean failing;
+        private volatile boolean full;
+        private volatile long refusedEpoch;
 
         UnreliableStore(LeaseStore answering) {
             this.answering = answering;
@@ -252,6 +286,10 @@ class LeaseHealthTest {
         @Override
         public WriteOutcome replace(LeaseSnapshot expected, LeaseRecord next) throws LeaseStoreException {
             failIfAsked();
+            if (full) {
+                refusedEpoch = next.epoch();
+                throw new LeaseStoreException("No space left on device");
+            }
             return answering.replace(expected, next);
         }
 
