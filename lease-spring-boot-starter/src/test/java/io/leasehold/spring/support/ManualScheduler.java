@@ -182,7 +182,7 @@ public final class ManualScheduler implements TaskScheduler, SchedulingConfigure
             Instant following = next.apply(time);
             if (following == null) {
                 tasks.remove(this);
-            } else {
+            } else if (!isCancelled()) {
                 time = following;
                 dispatched = false;
             }

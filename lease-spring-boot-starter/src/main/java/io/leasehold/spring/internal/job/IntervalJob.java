@@ -4,6 +4,7 @@ import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +31,9 @@ final class IntervalJob implements ScheduledJob {
 
     private boolean called;
     private Instant lastCall = Instant.MIN;
+
+    /** Null during a call. */
+    private volatile @Nullable Instant lastReturn = Instant.MIN;
 
     /** Whether this instance was the leader at its first call. Such a start begins with a run, whatever the record says. */
     private boolean startedAsLeader;
@@ -83,16 +87,21 @@ final class IntervalJob implements ScheduledJob {
         Instant due = timer.next();
         if (due == null || !due.isAfter(now)) {
             // A timer that was cancelled during a call still shows the time of that call.
-            due = lastCall.plus(schedule().period());
+            due = schedule().after(lastCall, Objects.requireNonNullElse(lastReturn, now));
         }
         timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(own)), due.isBefore(now) ? now : due));
     }
 
     private void call(long byTimer) {
         noteCall();
-        // A preparation is followed by onTerm, which restarts the timer.
-        if (!isCancelled() && task.endOfPreparation() == null) {
-            control.runWithoutCatchUp(new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term)));
+        try {
+            // A preparation is followed by onTerm, which restarts the timer.
+            if (!isCancelled() && task.endOfPreparation() == null) {
+                control.runWithoutCatchUp(
+                        new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term)));
+            }
+        } finally {
+            lastReturn = clock.instant();
         }
     }
 
@@ -100,6 +109,7 @@ final class IntervalJob implements ScheduledJob {
         startedAsLeader |= !called && leads.getAsBoolean();
         called = true;
         lastCall = clock.instant();
+        lastReturn = null;
     }
 
     /** A call can arrive while a term begins. It either runs and keeps its timer, or is skipped for the new timer's call. */

@@ -65,7 +65,7 @@ final class JobTimer {
         return handle.isCancelled();
     }
 
-    /** Replaces the future, so that the bean's earlier instance can't cancel the job. Returns whether it has done so. */
+    /** Replaces the future, so that the bean's earlier instance can't cancel the job. Returns whether the old future was cancelled. */
     synchronized boolean reopen() {
         boolean wasCancelled = isCancelled();
         handle = new Handle();
