@@ -42,7 +42,7 @@ public final class ScheduledRun {
     private volatile boolean returned;
 
     private volatile boolean succeeded;
-    private volatile boolean retried;
+    private volatile boolean failedByStore;
 
     private final AtomicBoolean attempting = new AtomicBoolean();
     private volatile @Nullable Runnable onIncomplete;
@@ -55,6 +55,7 @@ public final class ScheduledRun {
     /** Of the latest attempt. Null unless the job retries. */
     private volatile @Nullable StoreFailures storeFailures;
 
+    /** Whether the latest attempt has left the run incomplete, and no retry was claimed since. */
     private final AtomicBoolean retryable = new AtomicBoolean();
 
     /** @param mayRunIn asked before each attempt */
@@ -79,18 +80,17 @@ public final class ScheduledRun {
         return time;
     }
 
-    /** The listener is called after an attempt that the store has failed or that was cut off, if the record shows that the run hasn't completed. */
+    /** The listener is called after an attempt if the record shows that the run hasn't completed. */
     void onIncomplete(Runnable listener) {
         onIncomplete = listener;
     }
 
-    /** Whether the latest attempt has failed because of the store, or on a destroyed bean. True only once for each attempt. */
+    /**
+     * Whether the latest attempt has failed because of the store, or on a bean that is destroyed by now. A bean's
+     * {@code @PreDestroy} can break the attempt before Spring cancels the task. True only once for each attempt.
+     */
     boolean claimRetry() {
-        boolean claimed = retryable.getAndSet(false);
-        if (claimed) {
-            retried = true;
-        }
-        return claimed;
+        return (failedByStore || (hasLostItsBean() && !history.hasCompleted(time))) && retryable.getAndSet(false);
     }
 
     void controlBy(JobControl own) {
@@ -224,12 +224,9 @@ public final class ScheduledRun {
             succeeded = history.end(term, new JobRecord.Run(time, requested, thrown), methodFailed, joined)
                     && history.isStored();
             StoreFailures failures = storeFailures;
-            boolean failedByStore =
-                    thrown != null && failures != null && failures.include(thrown, history.isUnwritten());
-            // Only once, because the job itself may replace its bean.
-            boolean failedOnOldBean = hasLostItsBean() && !retried;
+            failedByStore = thrown != null && failures != null && failures.include(thrown, history.isUnwritten());
             // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
-            retryable.set((failedByStore || failedOnOldBean) && !term.isSurrendering() && !history.hasCompleted(time));
+            retryable.set(!term.isSurrendering() && !history.hasCompleted(time));
         }
     }
 

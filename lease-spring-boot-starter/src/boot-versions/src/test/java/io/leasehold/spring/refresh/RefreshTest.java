@@ -135,17 +135,62 @@ class RefreshTest {
 
     @ParameterizedTest
     @MethodSource("jobs")
-    void aFailedRunIsRepeatedByAQueuedRequestButNotByARefresh(Class<?> job) {
+    void aFailedRunIsRepeatedOnceByAQueuedRequestAndARefresh(Class<?> job) {
         Instance leader = lead(job);
         cluster.inEachRun(() -> {
             throw new IllegalStateException("The report has failed");
         });
-        refresh(leader.runUntil("01 02:10")).runUntil("01 02:20");
+        leader.runUntil("01 02:20");
         assertThat(cluster.attempts()).hasSize(1);
 
         cluster.inEachRun(() -> {});
         leader.lifecycle().runJob(NAME);
         refresh(leader).runUntil("01 03:00");
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    /** A bean's {@code @PreDestroy} can break its run before Spring cancels the task. */
+    @ParameterizedTest
+    @MethodSource("jobs")
+    void aRunThatFailedBeforeTheRefreshIsRetriedOnlyByAScopedJobWithCatchUp(Class<?> job) {
+        Instance leader = lead(job);
+        cluster.inEachRun(() -> {
+            throw new IllegalStateException("The bean's executor is shut down");
+        });
+        refresh(leader.runUntil("01 02:10")).runUntil("01 02:20");
+        cluster.inEachRun(() -> {});
+        refresh(refresh(leader).runUntil("01 02:30")).runUntil("01 03:00");
+
+        boolean retries = SPRING_CANCELS && job == ScopedCatchUp.class;
+        assertThat(cluster.attempts()).hasSize(retries ? 3 : 1);
+        assertThat(cluster.runs()).hasSize(retries ? 1 : 0);
+    }
+
+    @Test
+    void aRefreshNeitherRepeatsNorReportsARunThatAnOperatorHasMadeUpFor() {
+        Instance leader = lead(ScopedCatchUp.class);
+        cluster.inEachRun(() -> {
+            cluster.inEachRun(() -> {});
+            throw new IllegalStateException("The report has failed");
+        });
+        leader.runUntil("01 02:10").lifecycle().runJob(NAME);
+        refresh(leader.runUntil("01 12:00")).runUntil("02 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
+        assertThat(leader.job().missed()).isZero();
+    }
+
+    @Test
+    void aRetryThatAnotherRefreshCutsOffIsRetriedToo() {
+        Instance leader = lead(ScopedCatchUp.class);
+        cluster.inEachRun(() -> {
+            if (cluster.attempts().size() < 3) {
+                inThread(() -> refresh(leader)).join();
+                throw new IOException("The bean's client is closed");
+            }
+        });
+        leader.runUntil("01 03:00");
+
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
@@ -199,7 +244,7 @@ class RefreshTest {
     }
 
     @Test
-    void aJobThatReplacesItsBeanAndThenFailsIsRetriedAtMostOnce() {
+    void aJobThatReplacesItsBeanAndThenFailsBacksOffUntilItsCatchUpEnds() {
         Instance leader = lead(BoundCatchUp.class);
         cluster.inEachRun(() -> {
             refresh(leader);
@@ -207,7 +252,9 @@ class RefreshTest {
         });
         leader.runUntil("01 09:00");
 
-        assertThat(cluster.attempts()).hasSize(SPRING_CANCELS ? 2 : 1);
+        // The pauses double nine times, and then stay at five minutes.
+        assertThat(cluster.attempts()).hasSize(SPRING_CANCELS ? 80 : 1);
+        assertThat(leader.job().missed()).isEqualTo(SPRING_CANCELS ? 1 : 0);
     }
 
     @Test
@@ -217,6 +264,17 @@ class RefreshTest {
         refresh(refresh(leader.runUntil("01 00:20")).runUntil("01 00:40")).runUntil("01 01:30");
 
         assertThat(cluster.runs()).containsExactly(at("01 00:00"), at("01 01:00"));
+    }
+
+    @Test
+    void aPollerKeepsItsDelayAfterALongRun() {
+        Instance leader = lead(ScopedPoller.class);
+        duringRun(leader, "01 00:00", () -> refresh(leader.runUntil("01 02:00")));
+        leader.runUntil("01 02:30");
+        duringRun(leader, "01 03:00", () -> refreshWithoutUse(leader.runUntil("01 05:00")));
+        use(leader.runUntil("01 05:30")).runUntil("01 06:30");
+
+        assertThat(cluster.runs()).containsExactly(at("01 00:00"), at("01 03:00"), at("01 06:00"));
     }
 
     @Test
