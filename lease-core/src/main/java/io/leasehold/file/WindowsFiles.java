@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The operations on Windows, for development on one host. Java has no inode numbers there and can't sync a directory,
  * so a copy isn't recognized, and a power failure can lose the last writes. New files inherit the permissions of their
- * directory. Thread-safe.
+ * directory. It uses only the JDK, because {@link CheckCommand} runs without libraries. Thread-safe.
  */
 final class WindowsFiles implements FileOperations {
     /** With their pauses, these attempts take at least a second. */
@@ -80,7 +80,10 @@ final class WindowsFiles implements FileOperations {
                     return portable.read(file, limit);
                 }
                 throw new AccessDeniedException(file.toString(), null, "is listed, but can't be opened");
-            } catch (AccessDeniedException e) {
+            } catch (FileSystemException e) {
+                if (Files.isDirectory(file)) {
+                    throw e;
+                }
                 pauseOrThrow(attempt, e);
             }
         }
@@ -132,10 +135,14 @@ final class WindowsFiles implements FileOperations {
         });
     }
 
-    /** Doesn't retry, because a clean-up of many files would then delay the next renewal. */
+    /** Retries only for the probes of a check, which have epoch 0. A clean-up of many terms would delay a renewal. */
     @Override
     public void delete(Path file) throws IOException {
-        portable.delete(file);
+        if (String.valueOf(file.getFileName()).startsWith(".0.")) {
+            retryWhileInUse(() -> portable.delete(file));
+        } else {
+            portable.delete(file);
+        }
     }
 
     @Override
@@ -167,26 +174,25 @@ final class WindowsFiles implements FileOperations {
         }
     }
 
-    /**
-     * Windows refuses a write while a standby or a virus scanner has the file open. It reports denied access, or a
-     * sharing violation, for which the JDK has no exception type.
-     */
     private void retryWhileInUse(Write write) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
                 write.run();
                 return;
             } catch (FileSystemException e) {
-                if (!(e instanceof AccessDeniedException) && e.getClass() != FileSystemException.class) {
-                    throw e;
-                }
                 pauseOrThrow(attempt, e);
             }
         }
     }
 
-    private void pauseOrThrow(int attempt, IOException failure) throws IOException {
-        if (attempt == ATTEMPTS) {
+    /**
+     * Windows can refuse a call while a standby or a virus scanner has the file open. It reports denied access, or a
+     * sharing violation, for which the JDK has no exception type.
+     */
+    private void pauseOrThrow(int attempt, FileSystemException failure) throws IOException {
+        boolean mayBeInUse =
+                failure instanceof AccessDeniedException || failure.getClass() == FileSystemException.class;
+        if (!mayBeInUse || attempt == ATTEMPTS) {
             throw failure;
         }
         try {

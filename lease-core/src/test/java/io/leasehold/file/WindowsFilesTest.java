@@ -41,9 +41,7 @@ class WindowsFilesTest {
     @Test
     void aFileInUseIsReplacedOnceItIsClosed() throws IOException {
         system.before(calls(Operation.MOVE), WindowsFilesTest::deny);
-        system.before(calls(Operation.MOVE), () -> {
-            throw new FileSystemException("source", "target", "Sharing violation");
-        });
+        system.before(calls(Operation.MOVE), WindowsFilesTest::violateSharing);
 
         files.move(source, target);
 
@@ -95,7 +93,21 @@ class WindowsFilesTest {
     }
 
     @Test
-    void aDeniedReadIsRetried() throws IOException {
+    void aCheckWaitsToDeleteItsProbeButACleanUpDoesNotWait() throws Exception {
+        Path lease = directory.resolve("lease");
+        system.before(
+                calls(Operation.MOVE), () -> system.before(calls(Operation.DELETE), WindowsFilesTest::violateSharing));
+        new TestDirectory(lease).leaseStore(files).check();
+        assertThat(lease).isEmptyDirectory();
+
+        system.before(calls(Operation.DELETE), WindowsFilesTest::violateSharing);
+        assertThatThrownBy(() -> files.delete(lease.resolve("term-1.json"))).hasMessageContaining("Sharing violation");
+        assertThat(pauses).isOne();
+    }
+
+    @Test
+    void aFileInUseIsReadOnceItIsClosed() throws IOException {
+        system.before(calls(Operation.READ), WindowsFilesTest::violateSharing);
         system.before(calls(Operation.READ), WindowsFilesTest::deny);
 
         assertThat(files.read(target, 9)).asString().isEqualTo("old");
@@ -130,6 +142,10 @@ class WindowsFilesTest {
         assertThatThrownBy(() -> old.write(entries -> Map.of("last", "2"))).isInstanceOf(StateFenceException.class);
 
         assertThat(state.stateStore(files).snapshot()).isEqualTo(Map.of("last", "1"));
+    }
+
+    private static void violateSharing() throws IOException {
+        throw new FileSystemException("target", null, "Sharing violation");
     }
 
     private static void deny() throws IOException {
