@@ -7,6 +7,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -49,12 +50,21 @@ final class CheckCommand {
     /** Exits with 0 if the directory is suitable, with 1 if it isn't, and with 2 if the arguments are wrong. */
     public static void main(String[] arguments) throws IOException {
         if (arguments.length == 2 && arguments[0].equals("check")) {
-            System.exit(new CheckCommand(Path.of(arguments[1]), System.out).isSuitable() ? 0 : 1);
+            System.exit(check(arguments[1]) ? 0 : 1);
         } else if (arguments.length == 3 && arguments[0].equals("answer")) {
             System.exit(runAsChild(Path.of(arguments[1]), Path.of(arguments[2])) ? 0 : 1);
         }
         System.err.println("Usage: java -jar lease-core.jar check PATH");
         System.exit(2);
+    }
+
+    private static boolean check(String path) {
+        try {
+            return new CheckCommand(Path.of(path), System.out).isSuitable();
+        } catch (InvalidPathException e) {
+            System.out.println("fail  path: " + e.getMessage() + ". Give the path of a directory.");
+            return false;
+        }
     }
 
     private boolean isSuitable() {

@@ -65,6 +65,6 @@ record SystemDrive(Path root, Path temporary) {
         Path parent = contains(temporary) && Files.isDirectory(temporary) ? temporary : root;
         return "For development, use "
                 + parent.resolve(name.toString()).toString().replace('\\', '/')
-                + " instead. With lease.leases or lease.file.create=false, create that directory first.";
+                + " instead. With lease.leases, create that directory first.";
     }
 }

@@ -66,6 +66,10 @@ class CheckCommandTest {
                 "Only for a new lease, create " + temporary.resolve("none"));
         requireFail(Path.of("lease"), OS.WINDOWS.isCurrentOs() ? "For development, use" : "Use the absolute path");
         requireFail(Path.of("/proc/lease"), "");
+        assertThat(run("check", "no:such:drive").lines())
+                .singleElement()
+                .asString()
+                .startsWith("fail  path");
     }
 
     private static void requireFail(Path path, String remedy) throws Exception {

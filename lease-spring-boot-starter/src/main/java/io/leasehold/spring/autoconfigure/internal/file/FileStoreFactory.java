@@ -9,6 +9,7 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -151,7 +152,7 @@ public final class FileStoreFactory implements StoreFactory {
         Path path = directory.apply(paths.first());
         if (!path.isAbsolute()) {
             // On Windows, a Linux path such as /mnt/shared/orders has a root but no drive, so no store can use it.
-            return path.getRoot() != null;
+            return path.toString().startsWith(File.separator);
         }
         Path parent = path.getParent();
         boolean canBeCreated = options(paths).create() && parent != null && Files.isWritable(parent);
