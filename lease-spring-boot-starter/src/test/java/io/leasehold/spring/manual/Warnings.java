@@ -14,6 +14,9 @@ final class Warnings {
     /** These apply if the test's process pauses. */
     private static final Pattern OF_A_SLOW_MACHINE = Pattern.compile(" within \\d|retrying|Thread starvation");
 
+    /** The first test that uses files on Windows gets this one. */
+    private static final String OF_WINDOWS = "the file store is only for development";
+
     private Warnings() {}
 
     static List<String> in(CapturedOutput output) {
@@ -21,6 +24,7 @@ final class Warnings {
                 .lines()
                 .filter(WARNING_OR_ADVICE.asPredicate())
                 .filter(OF_A_SLOW_MACHINE.asPredicate().negate())
+                .filter(line -> !line.contains(OF_WINDOWS))
                 .toList();
     }
 }
