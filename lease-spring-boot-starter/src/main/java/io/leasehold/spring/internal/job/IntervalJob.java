@@ -33,7 +33,9 @@ final class IntervalJob implements ScheduledJob {
     private Instant lastCall = Instant.MIN;
 
     /** Null during a call. */
-    private volatile @Nullable Instant lastReturn = Instant.MIN;
+    private @Nullable Instant lastReturn = Instant.MIN;
+
+    private boolean resumesAfterCall;
 
     /** Whether this instance was the leader at its first call. Such a start begins with a run, whatever the record says. */
     private boolean startedAsLeader;
@@ -63,6 +65,7 @@ final class IntervalJob implements ScheduledJob {
     private synchronized long reset() {
         timer.cancelNext();
         called = false;
+        resumesAfterCall = false;
         startedAsLeader = false;
         ranIn = null;
         return ++generation;
@@ -82,6 +85,10 @@ final class IntervalJob implements ScheduledJob {
     }
 
     private synchronized void resume() {
+        resumesAfterCall = lastReturn == null && !schedule().isFixedRate();
+        if (resumesAfterCall) {
+            return;
+        }
         long own = generation;
         Instant now = clock.instant();
         Instant due = timer.next();
@@ -101,7 +108,7 @@ final class IntervalJob implements ScheduledJob {
                         new ScheduledRun(history, clock.instant(), (run, term) -> admit(byTimer, term)));
             }
         } finally {
-            lastReturn = clock.instant();
+            noteReturn();
         }
     }
 
@@ -110,6 +117,13 @@ final class IntervalJob implements ScheduledJob {
         called = true;
         lastCall = clock.instant();
         lastReturn = null;
+    }
+
+    private synchronized void noteReturn() {
+        lastReturn = clock.instant();
+        if (resumesAfterCall && !isCancelled()) {
+            resume();
+        }
     }
 
     /** A call can arrive while a term begins. It either runs and keeps its timer, or is skipped for the new timer's call. */

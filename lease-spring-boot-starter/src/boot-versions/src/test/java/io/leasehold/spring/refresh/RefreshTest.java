@@ -269,7 +269,7 @@ class RefreshTest {
     @Test
     void aPollerKeepsItsDelayAfterALongRun() {
         Instance leader = lead(ScopedPoller.class);
-        duringRun(leader, "01 00:00", () -> refresh(leader.runUntil("01 02:00")));
+        duringRun(leader, "01 00:00", () -> refresh(leader.runUntil("01 00:20")).runUntil("01 02:00"));
         leader.runUntil("01 02:30");
         duringRun(leader, "01 03:00", () -> refreshWithoutUse(leader.runUntil("01 05:00")));
         use(leader.runUntil("01 05:30")).runUntil("01 06:30");
