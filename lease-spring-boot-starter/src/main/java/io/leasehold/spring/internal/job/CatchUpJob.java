@@ -269,7 +269,15 @@ final class CatchUpJob implements ScheduledJob {
     private void run(Call call) {
         if (begin(call)) {
             try {
-                control.run(call.run());
+                // With allowOverlap, a retry would be dropped as a duplicate, although the operator's run may fail.
+                CompletableFuture<Void> request = call.run().hasLostItsBean()
+                        ? control.endOfRequestFor(call.run().time())
+                        : null;
+                if (request == null) {
+                    control.run(call.run());
+                } else {
+                    postpone(call, request);
+                }
             } finally {
                 scheduleAfter(call);
             }

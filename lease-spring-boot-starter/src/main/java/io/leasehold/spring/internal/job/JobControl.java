@@ -29,7 +29,7 @@ final class JobControl implements LeaseJobs.Control {
     /** The time of a request comes from the operator's clock. */
     private static final Duration MAX_CLOCK_LEAD = Duration.ofMinutes(1);
 
-    private record Attempt(ScheduledRun run, Instant begun, LeaderContext context) {}
+    private record Attempt(ScheduledRun run, Instant begun, LeaderContext context, CompletableFuture<Void> end) {}
 
     private final JobHistory history;
     private final JobTask task;
@@ -103,13 +103,28 @@ final class JobControl implements LeaseJobs.Control {
                 return false;
             }
             // Added before the check, so that a pause that begins after the check waits for this attempt.
-            attempts.add(new Attempt(run, clock.instant(), LeaderContext.current()));
+            attempts.add(new Attempt(run, clock.instant(), LeaderContext.current(), new CompletableFuture<>()));
         }
         return !yieldsToPause(run);
     }
 
-    synchronized void leave(ScheduledRun run) {
-        attempts.removeIf(attempt -> attempt.run.equals(run));
+    void leave(ScheduledRun run) {
+        List<Attempt> ended;
+        synchronized (this) {
+            ended = attempts.stream().filter(attempt -> attempt.run.equals(run)).toList();
+            attempts.removeIf(attempt -> attempt.run.equals(run));
+        }
+        ended.forEach(attempt -> attempt.end.complete(null));
+    }
+
+    /** The end of an operator's run for this time, or null if none is in progress. */
+    synchronized @Nullable CompletableFuture<Void> endOfRequestFor(Instant time) {
+        return attempts.stream()
+                .filter(attempt ->
+                        attempt.run.requested() != null && attempt.run.time().equals(time))
+                .map(Attempt::end)
+                .findFirst()
+                .orElse(null);
     }
 
     /** The scheduler and an operator can ask for the same time. With {@code allowOverlap}, no permit separates them. */

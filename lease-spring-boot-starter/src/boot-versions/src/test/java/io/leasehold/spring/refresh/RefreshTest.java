@@ -12,6 +12,7 @@ import io.leasehold.spring.refresh.RefreshedJobs.BoundCatchUp;
 import io.leasehold.spring.refresh.RefreshedJobs.BoundCron;
 import io.leasehold.spring.refresh.RefreshedJobs.Cron;
 import io.leasehold.spring.refresh.RefreshedJobs.Job;
+import io.leasehold.spring.refresh.RefreshedJobs.Overlapping;
 import io.leasehold.spring.refresh.RefreshedJobs.PerThread;
 import io.leasehold.spring.refresh.RefreshedJobs.Prototype;
 import io.leasehold.spring.refresh.RefreshedJobs.ScopedCatchUp;
@@ -178,6 +179,26 @@ class RefreshTest {
 
         assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
         assertThat(leader.job().missed()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRetryWaitsForTheOutcomeOfAnOperatorsRun(boolean requestFails) {
+        Instance leader = lead(Overlapping.class);
+        cluster.inEachRun(() -> {
+            int attempt = cluster.attempts().size();
+            if (attempt == 2) {
+                inThread(() -> refresh(leader).runUntil("01 02:20")).join();
+            }
+            if (attempt == 1 || (attempt == 2 && requestFails)) {
+                throw new IllegalStateException("The report has failed");
+            }
+        });
+        leader.runUntil("01 02:10").lifecycle().runJob(NAME);
+        leader.scheduler().dispatchNext(Runnable::run);
+        leader.runUntil("01 03:00");
+
+        assertThat(cluster.runs()).hasSize(SPRING_CANCELS || !requestFails ? 1 : 0);
     }
 
     @Test

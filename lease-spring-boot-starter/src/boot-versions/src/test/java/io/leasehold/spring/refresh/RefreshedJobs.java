@@ -60,6 +60,17 @@ final class RefreshedJobs {
     @ConfigurationProperties("report")
     static class BoundCatchUp extends CatchUp {}
 
+    @RefreshScope
+    static class Overlapping extends Job {
+        @Override
+        @LeaderOnly(catchUp = "6h", allowOverlap = true)
+        @Transactional
+        @Scheduled(cron = CRON, zone = "UTC")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
     @Scope("prototype")
     static class Prototype extends Cron {}
 
