@@ -24,6 +24,7 @@ import org.springframework.aop.ProxyMethodInvocation;
 public final class ScheduledRun {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
     private static final String ATTRIBUTE = ScheduledRun.class.getName();
+    private static final String CANCELLED = ATTRIBUTE + ".cancelled";
     private static final ThreadLocal<@Nullable Instant> TIME = new ThreadLocal<>();
 
     private final JobHistory history;
@@ -32,6 +33,9 @@ public final class ScheduledRun {
 
     /** Whether the task of the called bean is cancelled, as it is when the bean is destroyed or its context closes. */
     private volatile BooleanSupplier cancelled = () -> false;
+
+    /** The same for the latest attempt, which {@code @Retryable} can make on the bean of an earlier call. */
+    private volatile BooleanSupplier attemptCancelled = () -> false;
 
     private volatile @Nullable Lease begunIn;
 
@@ -114,7 +118,7 @@ public final class ScheduledRun {
     }
 
     boolean hasLostItsBean() {
-        return cancelled.getAsBoolean();
+        return attemptCancelled.getAsBoolean();
     }
 
     boolean hasBegun() {
@@ -154,6 +158,7 @@ public final class ScheduledRun {
 
     void attachTo(ProxyMethodInvocation invocation) {
         invocation.setUserAttribute(ATTRIBUTE, this);
+        invocation.setUserAttribute(CANCELLED, cancelled);
     }
 
     /** Whether the call has to be skipped. The retry of a failed attempt isn't, even if that attempt has committed. */
@@ -206,6 +211,10 @@ public final class ScheduledRun {
         joined = null;
         returned = false;
         retryable.set(false);
+        attemptCancelled = invocation instanceof ProxyMethodInvocation call
+                        && call.getUserAttribute(CANCELLED) instanceof BooleanSupplier own
+                ? own
+                : cancelled;
         history.begin(time);
         TIME.set(time);
         boolean threw = true;

@@ -2,6 +2,7 @@ package io.leasehold.spring.refresh;
 
 import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +13,7 @@ import io.leasehold.spring.refresh.RefreshedJobs.BoundCatchUp;
 import io.leasehold.spring.refresh.RefreshedJobs.BoundCron;
 import io.leasehold.spring.refresh.RefreshedJobs.Cron;
 import io.leasehold.spring.refresh.RefreshedJobs.Job;
+import io.leasehold.spring.refresh.RefreshedJobs.LateRetry;
 import io.leasehold.spring.refresh.RefreshedJobs.Overlapping;
 import io.leasehold.spring.refresh.RefreshedJobs.PerThread;
 import io.leasehold.spring.refresh.RefreshedJobs.Prototype;
@@ -199,6 +201,19 @@ class RefreshTest {
         leader.runUntil("01 03:00");
 
         assertThat(cluster.runs()).hasSize(SPRING_CANCELS || !requestFails ? 1 : 0);
+    }
+
+    @Test
+    void aLateAttemptOnTheOldBeanDoesNotCommitASecondTime() {
+        Instance leader = cluster.lead("01 00:00", ScopedCatchUp.class, LateRetry.class, Cloud.class);
+        cluster.inEachRun(() -> {
+            throw cluster.attempts().size() == 1 ? new IllegalStateException("Rolls back") : new IOException("Commits");
+        });
+        refresh(leader.runUntil("01 02:10")).runUntil("01 02:20");
+        assertThatException().isThrownBy(leader.context().getBean(LateRetry.class)::attempt);
+        leader.runUntil("01 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
     @Test

@@ -2,9 +2,16 @@ package io.leasehold.spring.refresh;
 
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Work;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.annotation.Scope;
@@ -68,6 +75,28 @@ final class RefreshedJobs {
         @Scheduled(cron = CRON, zone = "UTC")
         public void run() throws Exception {
             work.run();
+        }
+    }
+
+    /** Like {@code @Async} with {@code @Retryable}, but the test decides when the first call gets its second attempt. */
+    static class LateRetry implements BeanPostProcessor {
+        private final List<MethodInvocation> calls = new CopyOnWriteArrayList<>();
+
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+            if (name.equals("scopedTarget.job") && bean instanceof Advised proxy) {
+                proxy.addAdvice(0, (MethodInterceptor) call -> {
+                    if (call.getMethod().getName().equals("run")) {
+                        calls.add(((ProxyMethodInvocation) call).invocableClone());
+                    }
+                    return call.proceed();
+                });
+            }
+            return bean;
+        }
+
+        void attempt() throws Throwable {
+            calls.get(0).proceed();
         }
     }
 
