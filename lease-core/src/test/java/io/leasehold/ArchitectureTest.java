@@ -90,6 +90,9 @@ class ArchitectureTest {
             .resideInAnyPackage(STORES)
             .and()
             .doNotHaveFullyQualifiedName(COMMAND)
+            .and()
+            // It pauses between a fixed number of attempts on a file in use, and reads no clock.
+            .doNotHaveFullyQualifiedName("io.leasehold.file.WindowsFiles")
             .should(askForTheTime())
             .because(
                     "when a lease expires is decided in one place, the election, with clocks that a test moves by hand");
