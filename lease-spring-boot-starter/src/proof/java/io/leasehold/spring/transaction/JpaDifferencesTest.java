@@ -39,7 +39,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The differences from plain Spring that transactions.md lists for Hibernate, and their remedies. */
+/** The differences from plain Spring in transactions-reference.md for Hibernate, and their remedies. */
 @NullMarked
 class JpaDifferencesTest {
     static class Label {
