@@ -31,7 +31,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * The limits in jobs-reference.md for an asynchronous run that is still queued or retrying at the next scheduled time.
+ * The limits that jobs.md states for an asynchronous run that is still queued or retrying at the next scheduled time.
  * The first four tests assert the lost or repeated run. A change that removes a limit must also remove its warning.
  */
 @NullMarked
