@@ -171,7 +171,7 @@ function others({instances}) {
   if (!others.length) return [el('p', 'others bad', 'No other instance could take over')];
   const list = el('ul', 'others', ...others.map(([holder, readiness]) => el('li', '',
     coloured(holder, el('span', 'who', short(holder))), ' ',
-    el('span', {ready: 'good', rests: ''}[readiness] ?? 'bad', readiness === 'ready' ? 'is ready to take over' : readiness))));
+    el('span', {ready: 'good', rests: ''}[readiness] ?? 'bad', readiness === 'ready' ? 'can read the lease' : readiness))));
   list.ariaLabel = 'Other instances';
   return [list];
 }

@@ -103,8 +103,8 @@ class LeasePageTest {
                     Application third = start("host-3", known)) {
                 third.lease().rest(Duration.ofHours(1));
                 browser.open("http://localhost:" + second.port() + "/actuator/lease/ui");
-                await().untilAsserted(() ->
-                        assertThat(browser.text()).contains("host-2 is ready to take over", "host-3 rests"));
+                await().untilAsserted(
+                                () -> assertThat(browser.text()).contains("host-2 can read the lease", "host-3 rests"));
                 await().atMost(Duration.ofMinutes(10))
                         .until(() -> browser.text().contains("epoch 7, for"));
                 for (String colors : List.of("light", "dark")) {
