@@ -11,6 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LinksTest {
     private static final Pattern PAGE_IN_SOURCE = Pattern.compile("lease-[a-z-]+/docs/[a-z0-9-]+\\.md");
@@ -36,6 +38,31 @@ class LinksTest {
         assertThat(named)
                 .isNotEmpty()
                 .allSatisfy(page -> assertThat(Manual.ROOT.resolve(page)).exists());
+    }
+
+    /** Released jars and copied alert rules keep naming these headings, even if the text moves to another page. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "lease-core/docs/jdbc.md#a-pools-schema",
+                "lease-core/docs/jdbc.md#r2dbc",
+                "lease-spring-boot-starter/docs/deployments.md#changing-the-configuration",
+                "lease-spring-boot-starter/docs/jobs.md#instances-that-never-lead",
+                "lease-spring-boot-starter/docs/operations.md#checking-the-stores",
+                "lease-spring-boot-starter/docs/operations.md#pausing-work",
+                "lease-spring-boot-starter/docs/operations.md#replacing-a-leader-that-hangs",
+                "lease-spring-boot-starter/docs/operations.md#running-a-job",
+                "lease-spring-boot-starter/docs/operations.md#setting-a-checkpoint",
+                "lease-spring-boot-starter/docs/operations.md#skipping-a-bad-event",
+                "lease-spring-boot-starter/docs/operations.md#stepping-down",
+                "lease-spring-boot-starter/docs/partitions.md#when-a-partition-fails",
+                "lease-spring-boot-starter/docs/pubsub-reference.md#splitting",
+                "lease-spring-boot-starter/docs/troubleshooting.md#both-instances-work",
+                "lease-spring-boot-starter/docs/troubleshooting.md#nobody-leads",
+                "lease-spring-boot-starter/docs/troubleshooting.md#the-lease-keeps-changing-hands"
+            })
+    void aHeadingThatAReleaseNamesStaysOnItsPage(String link) {
+        assertThat(hasTarget(Manual.readme(), link)).isTrue();
     }
 
     @Test
