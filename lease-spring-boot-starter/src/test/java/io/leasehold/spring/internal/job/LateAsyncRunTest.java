@@ -8,13 +8,12 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.Step;
 import io.leasehold.spring.internal.job.JobCluster.WithWork;
+import io.leasehold.spring.internal.job.StoreFailureTest.Queued;
 import java.lang.reflect.Method;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -25,8 +24,6 @@ import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
 import org.springframework.resilience.retry.MethodRetryPredicate;
 import org.springframework.scheduling.annotation.Async;
-import org.springframework.scheduling.annotation.AsyncConfigurer;
-import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -70,17 +67,6 @@ class LateAsyncRunTest {
     @Configuration(proxyBeanMethods = false)
     @EnableResilientMethods
     static class Retries {}
-
-    @Configuration(proxyBeanMethods = false)
-    @EnableAsync
-    static class Queued implements AsyncConfigurer {
-        final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-
-        @Override
-        public Executor getAsyncExecutor() {
-            return tasks::add;
-        }
-    }
 
     /** A thread that runs only while the test waits for it. */
     private static final class Call extends Thread {
@@ -262,7 +248,7 @@ class LateAsyncRunTest {
     }
 
     private Queue<Runnable> queue() {
-        return leader.context().getBean(Queued.class).tasks;
+        return leader.context().getBean(Queued.class).calls;
     }
 
     private void failNextAttempt() {
