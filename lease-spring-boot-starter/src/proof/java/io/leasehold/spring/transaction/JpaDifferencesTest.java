@@ -39,7 +39,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The differences from plain Spring in transactions-reference.md for Hibernate, and their remedies. */
+/** Hibernate's differences from plain Spring and their remedies, as transactions-reference.md lists them. */
 @NullMarked
 class JpaDifferencesTest {
     static class Label {
