@@ -26,7 +26,9 @@ public enum Release {
     /** The first in which a copied lease waits for its state. It writes format 2. */
     CHECKED_COPIES("60e9fae"),
     /** The first whose term files have witnesses. It writes format 2. */
-    WITNESSES("e514ea3");
+    WITNESSES("e514ea3"),
+    /** The first that warns of an SMB share. It writes format 2. */
+    SMB_WARNING("f5cc67f");
 
     private final String commit;
 
