@@ -84,7 +84,12 @@ record Mount(String root, Path point, String type, String options) {
         return FUSE.matcher(type).matches();
     }
 
-    boolean isSmb() {
+    /** Whether a takeover is known to lose acknowledged commits on this file system. */
+    boolean losesCheckpoints() {
+        return isSmb() || type.startsWith("fuse.glusterfs ");
+    }
+
+    private boolean isSmb() {
         return type.startsWith("cifs ") || type.startsWith("smb3 ");
     }
 
@@ -109,10 +114,11 @@ record Mount(String root, Path point, String type, String options) {
                     "is mounted with nocto, so one host may not see what another one has written, and both can lead",
                     "Mount " + point + " without this option.");
         }
-        if (isSmb()) {
+        if (losesCheckpoints()) {
+            String share = isSmb() ? "an SMB share" : "a GlusterFS volume";
             return new Flaw(
                     false,
-                    "is on an SMB share (" + type + "), where a takeover can lose checkpoints",
+                    "is on " + share + " (" + type + "), where a takeover can lose checkpoints",
                     "Use NFS or another store." + ChangeAdvice.BEFORE_A_MOVE);
         }
         if (OF_CONTAINER.matcher(type).matches() || root.contains("kubernetes.io~empty-dir")) {

@@ -51,7 +51,7 @@ record MountCheck(Path path, FileOperations files) {
         } else {
             LOG.warn("{} {}. {}", path, flaw.what(), flaw.action());
         }
-        if (mount.isSmb()) {
+        if (mount.losesCheckpoints()) {
             CheckWarnings.add(path + " " + flaw.what() + ". " + flaw.action());
         }
     }

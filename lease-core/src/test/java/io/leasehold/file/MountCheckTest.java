@@ -91,6 +91,22 @@ class MountCheckTest {
                 .contains(type, "a takeover can lose checkpoints", "Use NFS or another store", "recovery.md");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"fuse.glusterfs server:/orders", "fuse.glusterfs server:/rclone"})
+    void glusterFsWorksWithOneWarningWhateverTheNameOfItsVolume(String type) throws Exception {
+        mount(type);
+
+        assertLeads("orders");
+        assertLeads("invoices");
+        open("orders").check();
+
+        assertThat(log.warnings())
+                .singleElement()
+                .asString()
+                .contains("GlusterFS", type, "a takeover can lose checkpoints", "Use NFS or another store")
+                .doesNotContain("unknown FUSE", "SMB");
+    }
+
     @Test
     void anOutageAtStartupOnlyPostponesTheRefusal() {
         mount(RCLONE);
@@ -127,7 +143,7 @@ class MountCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"fuse orders-bucket", "fuse.glusterfs server:/rclone", "tmpfs tmpfs"})
+    @ValueSource(strings = {"fuse orders-bucket", "fuse.juicefs server:/rclone", "tmpfs tmpfs"})
     void aDoubtfulMountWorksWithOneWarning(String type) throws Exception {
         mount(type);
 
@@ -138,7 +154,11 @@ class MountCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"fuse orders-bucket, unknown FUSE", "9p share, different inode numbers"})
+    @CsvSource({
+        "fuse orders-bucket, unknown FUSE",
+        "fuse.glusterfs server:/orders, GlusterFS",
+        "9p share, different inode numbers"
+    })
     void renewalsOfAHostWithOtherInodeNumbersAreNotReportedAtEachPoll(String type, String warning) throws Exception {
         mount(type);
         LeaseStore standby = open("orders");

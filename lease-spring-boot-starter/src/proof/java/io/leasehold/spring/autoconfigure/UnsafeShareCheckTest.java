@@ -8,16 +8,18 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 @NullMarked
-class SmbCheckTest {
-    @Test
-    void theCheckWarnsOnceAndSucceeds(@TempDir Path share) {
+class UnsafeShareCheckTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"cifs //server/share", "fuse.glusterfs server:/volume"})
+    void theCheckWarnsOnceAndSucceeds(String type, @TempDir Path share) {
         FaultyFiles files = FaultyFiles.real();
-        files.mountAs(share, "cifs //server/share");
+        files.mountAs(share, type);
 
         String output = CheckOutput.of(new ApplicationContextRunner()
                 .withConfiguration(StarterAutoConfigurations.all())
